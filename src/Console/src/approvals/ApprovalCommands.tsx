@@ -7,18 +7,23 @@ import { Mark } from '../design/Mark'
 import { count } from '../design/text'
 import { fileTexts, otherTargets } from '../design/Where'
 import { splitEdit } from '../diff/edits'
+import { targetKinds } from '../targets/kinds'
+import { findTarget } from '../targets/reference'
 import { UserText } from '../workspace/UserText'
-import { describePlace, findField } from './places'
+import { describePlace } from './places'
 import { getReversibility, reversibilityLooks } from './reversibility'
 import { stepsOf } from './steps'
 
 /** Fields that describe how Cavra previews and restores a step. They are under Details. */
 const isMechanism = (field: NamedValue): boolean => field.name === 'preview' || field.name === 'restores'
 
+const isRedundantLock = (lock: string): boolean =>
+  targetKinds.some(({ redundantLockPrefix }) => redundantLockPrefix !== undefined && lock.startsWith(redundantLockPrefix))
+
 function listFields(step: ApprovalStep): NamedValue[] {
-  const hasTarget = step.hosts?.length || findField(step, 'database') || findField(step, 'cluster')
+  const hasTarget = findTarget(step) !== undefined
   const access = [
-    ...otherTargets(step.targets, step.hosts ?? []).filter((target) => !step.hosts?.length && !target.startsWith('kube:')),
+    ...otherTargets(step.targets, step.hosts ?? []).filter((target) => !step.hosts?.length && !isRedundantLock(target)),
     ...step.writable.map((path) => `writes to ${path}`),
     ...(hasTarget ? [] : step.network.map((address) => `connects to ${address}`)),
     ...fileTexts(step.files),

@@ -1,8 +1,8 @@
 import { useMemo, useState, type ReactNode } from 'react'
-import { countsRows } from '../api/phraseFallback'
 import type { ApprovalItem } from '../api/shapes'
 import type { ApprovalStep, StepFinding } from '../api/wire'
 import { DeferredSqlResult } from '../databases/StepRows'
+import { hasRows } from '../databases/steps'
 import { Command } from '../design/Command'
 import { defer } from '../design/deferred'
 import { Note } from '../design/Mark'
@@ -32,10 +32,6 @@ export function hasOnlyEstimates(item: ApprovalItem): boolean {
   const previews = listPreviews(item)
   return previews.length > 0 && previews.every((preview) => isEstimate(item, preview))
 }
-
-/** The output of a database's preview has only counts. Its rows are stored separately. */
-const hasRows = (item: ApprovalItem, preview: StepFinding) =>
-  item.steps.some((step) => step.connector === 'database') && countsRows(preview.output)
 
 /** What the steps would change, according to their previews. */
 export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {

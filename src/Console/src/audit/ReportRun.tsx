@@ -3,6 +3,7 @@ import type { EvidenceRun } from '../api/wire'
 import { nobodyAsked, voteRight } from '../approvals/right'
 import { stepNumbers } from '../approvals/steps'
 import { Notes, Voter } from '../approvals/Votes'
+import { databaseKind } from '../databases/databaseKind'
 import { Command } from '../design/Command'
 import { Environment, Mark } from '../design/Mark'
 import { outcomeLook } from '../design/outcomes'
@@ -112,7 +113,7 @@ function Steps({ steps, outputs }: Pick<Session, 'steps' | 'outputs'>) {
               <Execution step={s} />
               {outputs[s.step_number] && (
                 <div className="small">
-                  In database {s.fields?.find((field) => field.name === 'database')?.value}: <UserText>{outputs[s.step_number]!.stdout_tail.trim().replaceAll('\n', '; ')}</UserText>
+                  In database {databaseKind.readName(s)}: <UserText>{outputs[s.step_number]!.stdout_tail.trim().replaceAll('\n', '; ')}</UserText>
                 </div>
               )}
               {findOwnPreviews(steps, [s]).map((preview) => (

@@ -2,6 +2,7 @@ import { type BodyOf, get, put, remove } from '../api/request'
 import type { KubernetesCluster } from '../api/shapes'
 import definitions from '../targets/definitions.json'
 import type { FormValues, TargetKind } from '../targets/kind'
+import { readNameField } from '../targets/stepFields'
 
 const path = '/api/v1/kube-clusters/{id}'
 
@@ -14,6 +15,11 @@ export const clusterKind: TargetKind<KubernetesCluster> = {
   itemPath: '/clusters/$name',
   listKey: 'kube-clusters',
   itemKey: 'kube-cluster',
+  exampleCommand: 'kubectl get pods',
+  invalidTargetCode: 'kube_cluster_invalid',
+  redundantLockPrefix: 'kube:',
+  readName: (step) => readNameField(step, 'cluster'),
+  toCommandFields: (cluster) => ({ cluster }),
   fields: definitions.cluster,
   nameHint: 'The name that runbooks use, such as prod-eu',
   sections: [
@@ -69,6 +75,7 @@ export const clusterKind: TargetKind<KubernetesCluster> = {
     const note = credential ? ` The credential ${credential} is not deleted. After the cluster is removed, runbooks can use that credential directly.` : ''
     return `New runs can no longer use this cluster.${note}`
   },
+  list: async (limit, signal) => (await get('/api/v1/kube-clusters', { params: { query: { limit } }, signal })).items,
   load: (id, signal) => get(path, { params: { path: { id } }, signal }),
   save: (id, body) => put(path, { params: { path: { id } }, body: body as BodyOf<'put', typeof path> }),
   remove: (id) => remove(path, { params: { path: { id } } }),

@@ -5,8 +5,9 @@ import { defer } from '../design/deferred'
 import { Field } from '../design/Form'
 import { Environment, Mark, Wrong } from '../design/Mark'
 import { isUnlisted, outlookOf, runLabel } from '../investigations/outlook'
-import type { CommandLine } from './stored'
-import { parseTarget } from './target'
+import { findKind } from '../targets/kinds'
+import { findTarget, parseTarget } from '../targets/reference'
+import { namesHosts, type CommandLine } from './stored'
 import { TargetPicker } from './TargetPicker'
 import { useCommand, type CommandState } from './useCommand'
 import { usePrompt, type Form, type Result } from './usePrompt'
@@ -33,6 +34,7 @@ export function CommandBox({ investigation, initialTarget = '', initialCommand =
   const state = useCommand(request, investigation)
   const { plan, isCurrent } = state
   const outlook = plan && isCurrent ? outlookOf(plan) : undefined
+  const kind = findKind(parseTarget(form.target).kind)
   const hasCommand = form.command.trim() !== ''
   const hasQueue = prompt.queue.length > 0
   const isReady = !!outlook?.startable
@@ -61,7 +63,7 @@ export function CommandBox({ investigation, initialTarget = '', initialCommand =
         <textarea
           className="input mono"
           aria-label="Command or query"
-          placeholder={request.database ? 'SELECT count(*) FROM orders' : request.cluster ? 'kubectl get pods' : 'Command or query, such as uptime'}
+          placeholder={kind?.exampleCommand ?? 'Command'}
           rows={Math.min(8, form.command.split('\n').length)}
           autoCapitalize="off"
           spellCheck={false}
@@ -103,13 +105,14 @@ function Verdict({ state: { plan, isCurrent, problem }, hasTarget }: { state: Co
   // Any earlier step is the command's preview.
   const step = plan.steps.at(-1)
   const hosts = step?.hosts ?? []
+  const runsInSandbox = !hasTarget && !(step && findTarget(step))
   return (
     <>
       <Environment name={plan.environment} />
       <span className={`tone-${outlook.tone}`}>{outlook.words}</span>
       {step && outlook.startable && !outlook.looks && <Mark look={reversibilityLooks[getReversibility(step)]} />}
       {hosts.length > 1 && <span className="muted">Runs on {hosts.length} hosts.</span>}
-      {!hasTarget && !step?.fields?.some((field) => field.name === 'cluster') && <span className="muted">Runs in a worker’s sandbox.</span>}
+      {runsInSandbox && <span className="muted">Runs in a worker’s sandbox.</span>}
       {plan.warnings?.map((warning) => <span key={warning} className="tone-wait">{warning}</span>)}
     </>
   )
@@ -130,7 +133,7 @@ function Options({ form, state: { plan, problem, isCurrent }, isStandalone, hasQ
   const hasValues = Object.entries(form).some(([name, text]) => name !== 'command' && name !== 'target' && text !== '')
   const isNeeded = outlook ? !outlook.looks || outlook.tone !== 'calm' : isCurrent && !!problem
   if (!isNeeded && !hasQueue && !hasValues && !wasFocused) return null
-  const hasHosts = !!parseTarget(form.target).hosts?.length
+  const hasHosts = namesHosts(form.target)
   const bind = (name: keyof Form) => ({ value: form[name], onChange: (value: string) => onChange({ [name]: value }) })
   return (
     <div className="command-options" onFocus={() => setFocused(true)}>

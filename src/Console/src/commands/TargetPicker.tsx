@@ -1,32 +1,34 @@
-import { keepPreviousData, useQuery } from '@tanstack/react-query'
+import { useQueries } from '@tanstack/react-query'
 import { useEffect, useId, useState, type ReactNode } from 'react'
-import { get } from '../api/request'
-import { usePause } from '../design/usePause'
-import { useDatabases } from '../databases/useDatabases'
+import { useHostSuggestions } from '../hosts/useHostSuggestions'
+import type { TargetSuggestion } from '../targets/kind'
+import { defaultKind, targetKinds } from '../targets/kinds'
+import { formatTarget } from '../targets/reference'
+import { suggestionsQuery } from '../targets/suggestions'
+
+const prefixedKinds = targetKinds.filter((kind) => kind !== defaultKind).toReversed()
+
+/** The targets that are typed as `KIND:NAME`. */
+function usePrefixedSuggestions(enabled: boolean): (TargetSuggestion & { name: string })[] {
+  const results = useQueries({ queries: prefixedKinds.map((kind) => suggestionsQuery(kind, enabled)) })
+  return prefixedKinds.flatMap((kind, index) => {
+    const targets = results[index]?.data ?? []
+    return targets.map(({ name, environment }) => ({ name, value: formatTarget({ kind: kind.noun, name }), description: `${name} in ${environment}` }))
+  })
+}
 
 /** A text field that suggests targets from the inventory once it has had the focus. */
 export function TargetPicker({ value, onChange }: { value: string; onChange: (value: string) => void }): ReactNode {
   const listId = useId()
   const [enabled, setEnabled] = useState(false)
   const [hasLeft, setLeft] = useState(false)
-  const text = usePause(/^[\w.-]{0,100}$/.test(value) ? value : '')
-  const hostQuery = useQuery({
-    queryKey: ['hosts', 'suggested', text],
-    queryFn: ({ signal }) => get('/api/v1/hosts', { params: { query: { text, limit: 20 } }, signal }),
-    placeholderData: keepPreviousData,
-    enabled,
-  })
-  const hosts = hostQuery.data?.items
-  const clusters = useQuery({
-    queryKey: ['kube-clusters', 'suggested'],
-    queryFn: ({ signal }) => get('/api/v1/kube-clusters', { params: { query: { limit: 100 } }, signal }),
-    enabled,
-  }).data?.items
-  const databases = useDatabases(enabled)
-  // A bare name gets its prefix when the user moves on, if it can mean only one database or cluster.
-  const isNoHost = hasLeft && text === value && !hostQuery.isPlaceholderData && hosts?.every(({ name }) => name !== value)
-  const kinds = Object.entries({ database: databases, cluster: clusters }).filter(([, items]) => items?.some(({ name }) => name === value))
-  const completed = isNoHost && kinds.length === 1 ? `${kinds[0]![0]}:${value}` : undefined
+  const hosts = useHostSuggestions(value, enabled)
+  const prefixed = usePrefixedSuggestions(enabled)
+  const suggestions = [...prefixed, ...hosts.suggestions]
+  // A bare name gets its prefix when the user moves on, if it can mean only one target.
+  const matches = prefixed.filter(({ name }) => name === value)
+  const canComplete = hasLeft && hosts.isNoHost && matches.length === 1
+  const completed = canComplete ? matches[0]?.value : undefined
   useEffect(() => {
     if (completed) onChange(completed)
   }, [completed, onChange])
@@ -34,7 +36,6 @@ export function TargetPicker({ value, onChange }: { value: string; onChange: (va
     setEnabled(true)
     setLeft(false)
   }
-  const labels = new Set(hosts?.flatMap((host) => Object.entries(host.labels).map((label) => label.join('='))))
   return (
     <>
       <input
@@ -52,10 +53,7 @@ export function TargetPicker({ value, onChange }: { value: string; onChange: (va
         onChange={(event) => onChange(event.target.value)}
       />
       <datalist id={listId}>
-        {databases.map(({ name, environment }) => <option key={name} value={`database:${name}`}>{`${name} in ${environment}`}</option>)}
-        {clusters?.map(({ name, environment }) => <option key={name} value={`cluster:${name}`}>{`${name} in ${environment}`}</option>)}
-        {hosts?.map(({ name, environment }) => <option key={name} value={name}>{`${name} in ${environment}`}</option>)}
-        {[...labels].map((label) => <option key={label} value={label}>{`Hosts with ${label}`}</option>)}
+        {suggestions.map((suggestion) => <option key={suggestion.value} value={suggestion.value}>{suggestion.description}</option>)}
       </datalist>
     </>
   )

@@ -1,4 +1,4 @@
-import { parseTarget } from './target'
+import { parseTarget, toCommandFields } from '../targets/reference'
 import type { CommandRequest } from './useCommand'
 
 const maxHistory = 50
@@ -34,16 +34,21 @@ export const addToHistory = (history: string[], command: string): string[] => [.
 
 const omitBlank = (fields: Record<string, string>) => Object.fromEntries(Object.entries(fields).filter(([, text]) => text.trim()))
 
+export function namesHosts(target: string): boolean {
+  const { hosts = [] } = toCommandFields(parseTarget(target))
+  return hosts.length > 0
+}
+
 /** Whether there are several lines, all for the same hosts. */
 export function shareHosts([first, ...others]: readonly CommandLine[]): boolean {
   if (!first || others.length === 0) return false
-  return Boolean(parseTarget(first.target).hosts?.length) && others.every(({ target }) => target.trim() === first.target.trim())
+  return namesHosts(first.target) && others.every(({ target }) => target.trim() === first.target.trim())
 }
 
 /** Builds the request for one run of all the lines, each on its own target. */
 export function toRequest(lines: readonly Omit<CommandLine, 'id'>[], runFields: Record<string, string>): CommandRequest {
   const [first, ...then] = lines.map(({ target, command, rollback, no_rollback, become = '' }) => ({
-    ...parseTarget(target),
+    ...toCommandFields(parseTarget(target)),
     ...omitBlank({ command, rollback, no_rollback, become }),
   }))
   return { ...first, ...omitBlank(runFields), ...(then.length > 0 && { then }) }

@@ -14,6 +14,7 @@ import { confirm } from '../shell/confirm'
 import { More } from '../shell/ListPage'
 import { PageProblem } from '../shell/PageProblem'
 import { toast } from '../shell/toasts'
+import { TargetLink } from '../targets/TargetLink'
 import { UserText } from '../workspace/UserText'
 import { CredentialForm } from './CredentialForm'
 import { type CredentialGroup, describeStorage, environments } from './credentials'
@@ -69,12 +70,9 @@ function Details({ group }: { group: CredentialGroup }) {
 }
 
 function UseLink({ use: { kind, name } }: { use: CredentialReference }) {
-  if (kind === 'host') return <Link to="/hosts/$name" params={{ name }}>{name}</Link>
   if (kind === 'runbook') return <Link to="/runbooks/$id" params={{ id: name }}>{name}</Link>
-  if (kind === 'cluster') return <Link to="/clusters/$name" params={{ name }}>{name}</Link>
-  if (kind === 'database') return <Link to="/databases/$name" params={{ name }}>{name}</Link>
   if (kind === 'repository') return <Link to="/sources" search={{ name }}>{name}</Link>
-  return name
+  return <TargetLink kind={kind} name={name} />
 }
 
 function Value({ group, environment, uses }: { group: CredentialGroup; environment: string; uses: readonly CredentialReference[] }) {

@@ -1,12 +1,13 @@
 import type { ReactNode } from 'react'
 import type { Session } from '../api/shapes'
 import { defer } from '../design/deferred'
+import { isDatabaseStep } from './steps'
 
 export const DeferredSqlResult = defer(async () => (await import('./SqlResult')).SqlResult)
 
 /** The result of the selected database step. By default, that of a failed rollback or of the latest step. */
 export function StepRows({ run, selected }: { run: Session; selected?: number | undefined }): ReactNode {
-  const ended = run.steps.filter((step) => step.connector === 'database' && step.started_at && step.completed_at)
+  const ended = run.steps.filter((step) => isDatabaseStep(step) && step.started_at && step.completed_at)
   const candidates = ended.filter((step) => selected === undefined || step.step_number === selected)
   const step = candidates.find((candidate) => candidate.rollback?.state === 'failed') ?? candidates.at(-1)
   if (!step) return null

@@ -2,6 +2,7 @@ import { get, put, remove, type BodyOf } from '../api/request'
 import type { InventoryDatabase } from '../api/wire'
 import definitions from '../targets/definitions.json'
 import type { TargetKind } from '../targets/kind'
+import { readNameField } from '../targets/stepFields'
 
 const path = '/api/v1/databases/{id}'
 
@@ -12,6 +13,10 @@ export const databaseKind: TargetKind<InventoryDatabase> = {
   itemPath: '/databases/$name',
   listKey: 'databases',
   itemKey: 'database',
+  exampleCommand: 'SELECT count(*) FROM orders',
+  invalidTargetCode: 'database_invalid',
+  readName: (step) => readNameField(step, 'database'),
+  toCommandFields: (database) => ({ database }),
   fields: definitions.database,
   nameHint: 'The name that queries and runbooks use, such as shop',
   sections: [
@@ -22,6 +27,7 @@ export const databaseKind: TargetKind<InventoryDatabase> = {
   ],
   fieldByErrorCode: {},
   describeRemoval: () => 'New runs can no longer use this database. Its data and its credentials are not deleted.',
+  list: async (limit, signal) => (await get('/api/v1/databases', { params: { query: { limit } }, signal })).items,
   load: (id, signal) => get(path, { params: { path: { id } }, signal }),
   save: (id, body) => put(path, { params: { path: { id } }, body: body as BodyOf<'put', typeof path> }),
   remove: (id) => remove(path, { params: { path: { id } } }),

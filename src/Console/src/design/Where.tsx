@@ -1,11 +1,14 @@
 import { useState } from 'react'
 import type { InputFile, Rollout } from '../api/shapes'
+import type { TargetReference } from '../targets/kind'
+import { describeTarget } from '../targets/reference'
 import { Visible } from './Command'
 import { count } from './text'
 
 const shownNames = 20
 
 export interface Place {
+  target?: TargetReference | null | undefined
   connector?: string | null | undefined
   hosts?: readonly string[] | null | undefined
   /** As whom and where each of them is logged in to: `deploy@10.0.0.7`. */
@@ -20,6 +23,7 @@ export interface Place {
  * @param all Shows the names of all hosts, when `place` has only the first ones.
  */
 export function Where({ place, all }: { place: Place; all?: (() => React.ReactNode) | undefined }) {
+  if (place.target) return <Visible>{describeTarget(place.target)}</Visible>
   const hosts = place.hosts ?? []
   if (hosts.length === 0) return <>{placeText(place.connector)}</>
   const number = place.host_count ?? hosts.length

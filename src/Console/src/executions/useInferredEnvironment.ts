@@ -3,11 +3,12 @@ import { previewOf } from '../api/queries'
 import type { BodyOf } from '../api/request'
 import type { Preview } from '../api/shapes'
 import { usePause } from '../design/usePause'
+import { targetKinds } from '../targets/kinds'
 import { toRequestFields } from './profiles'
 
 type PreviewRequest = BodyOf<'post', '/api/v1/executions/preview'>
 
-const misplacedCodes = ['hosts_invalid', 'kube_cluster_invalid', 'database_invalid', 'credential_scope', 'environment_not_allowed']
+const misplacedCodes = [...targetKinds.map((kind) => kind.invalidTargetCode), 'credential_scope', 'environment_not_allowed']
 
 export const isMisplaced = (plan: Preview): boolean =>
   plan.problems.some(({ code }) => misplacedCodes.includes(code))

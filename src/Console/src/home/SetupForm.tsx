@@ -2,17 +2,15 @@ import { useNavigate } from '@tanstack/react-router'
 import { useState, type ReactNode } from 'react'
 import { at } from '../api/base'
 import { useMe } from '../api/session'
-import { clusterKind } from '../clusters/clusterKind'
 import { CommandDialog } from '../commands/CommandDialog'
-import { databaseKind } from '../databases/databaseKind'
 import { Copy } from '../design/Copy'
 import { Dialog } from '../design/Dialog'
-import { hostKind } from '../hosts/hostKind'
 import { ChannelForm } from '../notifications/ChannelForm'
 import { Presets } from '../policy/Presets'
 import { usePolicy } from '../policy/usePolicy'
 import { toast } from '../shell/toasts'
 import type { Target, TargetKind } from '../targets/kind'
+import { targetKinds } from '../targets/kinds'
 import { TargetForm } from '../targets/TargetForm'
 import type { SetupTask } from './useSetup'
 
@@ -55,11 +53,11 @@ function PresetDialog({ onKeep, onClose }: { onKeep: () => void; onClose: () => 
 function TargetDialog({ onClose }: { onClose: () => void }) {
   const navigate = useNavigate()
   const [form, setForm] = useState<ReactNode>()
-  const renderChoice = <T extends Target>(kind: TargetKind<T>) => {
+  const renderChoice = (kind: TargetKind<Target>) => {
     // The target's page has the remaining steps, such as trusting a host's keys.
-    const open = ({ name }: T) => void navigate({ to: kind.itemPath, params: { name } })
+    const open = ({ name }: Target) => void navigate({ to: kind.itemPath, params: { name } })
     return (
-      <button type="button" className="button grow" onClick={() => setForm(<TargetForm kind={kind} onClose={onClose} onDone={open} />)}>
+      <button key={kind.noun} type="button" className="button grow" onClick={() => setForm(<TargetForm kind={kind} onClose={onClose} onDone={open} />)}>
         Add {kind.noun}
       </button>
     )
@@ -67,11 +65,7 @@ function TargetDialog({ onClose }: { onClose: () => void }) {
   return (
     form ?? (
       <Dialog title="Add a target" onClose={onClose}>
-        <div className="row wrap">
-          {renderChoice(hostKind)}
-          {renderChoice(clusterKind)}
-          {renderChoice(databaseKind)}
-        </div>
+        <div className="row wrap">{targetKinds.map(renderChoice)}</div>
       </Dialog>
     )
   )

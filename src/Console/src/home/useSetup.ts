@@ -2,11 +2,16 @@ import { useQueries } from '@tanstack/react-query'
 import { briefList } from '../api/brief'
 import { get } from '../api/request'
 import { useMe } from '../api/session'
+import type { Target, TargetKind } from '../targets/kind'
+import { targetKinds } from '../targets/kinds'
 
 export type SetupTask = 'preset' | 'target' | 'channel' | 'command' | 'colleague'
 
-const firstItem = { params: { query: { limit: 1 } } }
+type SetupCheck = [task: SetupTask, key: string, check: (subject: string) => Promise<boolean>]
+
 const hasItems = async (page: Promise<{ items: unknown[] }>) => (await page).items.length > 0
+
+const checkTargets = (kind: TargetKind<Target>): SetupCheck => ['target', kind.listKey, async () => (await kind.list(1)).length > 0]
 
 async function hasOtherApprover(subject: string): Promise<boolean> {
   const { items } = await get('/api/v1/people', { params: { query: { text: 'approver', limit: 200 } } })
@@ -14,11 +19,9 @@ async function hasOtherApprover(subject: string): Promise<boolean> {
 }
 
 /** Each check has the query key of the list that it reads, so that it is refreshed with that list. */
-const checks: [task: SetupTask, key: string, check: (subject: string) => Promise<boolean>][] = [
+const checks: SetupCheck[] = [
   ['preset', 'policy', async () => (await get('/api/v1/policy')).kept !== 'shipped'],
-  ['target', 'hosts', () => hasItems(get('/api/v1/hosts', firstItem))],
-  ['target', 'kube-clusters', () => hasItems(get('/api/v1/kube-clusters', firstItem))],
-  ['target', 'databases', () => hasItems(get('/api/v1/databases', firstItem))],
+  ...targetKinds.map(checkTargets),
   ['channel', 'notifications', () => hasItems(get('/api/v1/notification-channels'))],
   ['command', 'sessions', () => hasItems(get('/api/v1/executions', { params: { query: { limit: 1, ...briefList } } }))],
   ['colleague', 'people', hasOtherApprover],

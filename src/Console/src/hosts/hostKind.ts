@@ -6,6 +6,10 @@ import type { TargetKind } from '../targets/kind'
 const path = '/api/v1/hosts/{id}'
 const certificateHint = 'The host must trust Cavra’s SSH certificate authority. For setup instructions, run “cavra host ca”.'
 
+const getHostName = (host: string | { host: string }): string => (typeof host === 'string' ? host : host.host)
+
+const splitHosts = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean)
+
 export const hostKind: TargetKind<Host> = {
   noun: 'host',
   title: 'Hosts',
@@ -13,6 +17,10 @@ export const hostKind: TargetKind<Host> = {
   itemPath: '/hosts/$name',
   listKey: 'hosts',
   itemKey: 'host',
+  exampleCommand: 'Command or query, such as uptime',
+  invalidTargetCode: 'hosts_invalid',
+  readName: (step) => step.hosts?.map(getHostName).join(' '),
+  toCommandFields: (names) => ({ hosts: splitHosts(names) }),
   fields: definitions.host,
   sections: [
     {
@@ -67,6 +75,7 @@ export const hostKind: TargetKind<Host> = {
   ],
   fieldByErrorCode: { jump_host_invalid: 'jump_host', unknown_credential: 'key_credential', credential_scope: 'key_credential' },
   describeRemoval: () => 'New runs can no longer select this host. Nothing changes on the machine itself.',
+  list: async (limit, signal) => (await get('/api/v1/hosts', { params: { query: { limit } }, signal })).items,
   load: (id, signal) => get(path, { params: { path: { id } }, signal }),
   save: (id, body) => put(path, { params: { path: { id } }, body: body as BodyOf<'put', typeof path> }),
   remove: (id) => remove(path, { params: { path: { id } } }),

@@ -11,7 +11,8 @@ import { isUnlisted, outlookOf, runLabel } from './outlook'
 import { ProposeEntry } from './ProposeEntry'
 import { type HandCommand, useActing, useInvestigation, useOutlook } from './useInvestigation'
 import { splitHosts, useNotebookChange } from './useNotebook'
-import { useDatabases } from '../databases/useDatabases'
+import { DatabaseChoice } from '../databases/DatabaseChoice'
+import { useDatabaseNames } from '../databases/useDatabaseNames'
 
 interface Props {
   id: number
@@ -38,7 +39,7 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
   const skip = useNotebookChange(id)
   const isSql = block.shell === 'sql'
   const environment = useInvestigation(id).data?.environment_profile.split('-')[0]
-  const databases = useDatabases(isSql && canRun).filter((database) => database.environment === environment).map(({ name }) => name)
+  const databases = useDatabaseNames(environment, isSql && canRun)
   const form: Required<Edits> = {
     command: block.command,
     database: isSql ? (block.database ?? (databases.length === 1 ? databases[0]! : '')) : '',
@@ -94,14 +95,7 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
         </Note>
       ))}
       {canRun && block.placeholders.length > 0 && <BlockValues id={id} placeholders={block.placeholders} onDirty={setUnsavedValues} />}
-      {isSql && canRun && (isEditing || !block.database) && (
-        <Field
-          label="Database"
-          hint={databases.length === 0 ? `The inventory has no database in ${environment}.` : undefined}
-          choices={['', ...databases].map((name) => [name, name || 'Select a database'] as const)}
-          {...field('database')}
-        />
-      )}
+      {isSql && canRun && (isEditing || !block.database) && <DatabaseChoice names={databases} environment={environment} {...field('database')} />}
       {isEditing && !isSql && (
         <div className="notebook-form">
           <Field label="Hosts for this block" mono {...field('hosts')} />

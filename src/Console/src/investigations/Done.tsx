@@ -12,6 +12,7 @@ import { RunOutput } from './RunOutput'
 import { useCommandsBelow, useTold } from './useInvestigation'
 import { useRun } from './useNotebook'
 import { StepRows } from '../databases/StepRows'
+import { isDatabaseStep } from '../databases/steps'
 import { useState } from 'react'
 
 const linesShown = 12
@@ -100,7 +101,7 @@ function Run({ listed, isLatest }: { listed: Session; isLatest: boolean }) {
       )}
       {run && showsHosts && <RunOutput run={run} />}
       {run && showsRows && <StepRows run={run} />}
-      {!showsRows && (hasSeveralHosts || run?.steps.some((s) => s.connector === 'database')) && (
+      {!showsRows && (hasSeveralHosts || run?.steps.some(isDatabaseStep)) && (
         <div>
           <button type="button" className="button small" onClick={() => setShowsRows(true)}>
             {hasSeveralHosts ? 'Show by host' : 'Show result'}

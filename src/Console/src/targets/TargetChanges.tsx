@@ -13,10 +13,11 @@ import { RunState } from '../executions/RunState'
 import { More } from '../shell/ListPage'
 import { Asker } from '../workspace/Asker'
 import { UserText } from '../workspace/UserText'
+import type { TargetReference } from './kind'
 import './targets.css'
 
 /** The runs that changed a target, or asked to. */
-export function TargetChanges({ kind, name }: { kind: 'host' | 'cluster' | 'database'; name: string }): ReactNode {
+export function TargetChanges({ kind, name }: TargetReference): ReactNode {
   const runs = usePages(['sessions', 'changes', kind, name], (cursor, signal) =>
     get('/api/v1/executions', { params: { query: { [kind]: name, changes: true, limit: 10, cursor, ...briefList } }, signal }),
   )

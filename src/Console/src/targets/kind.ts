@@ -8,6 +8,45 @@ export interface Target {
   updated_by: string
 }
 
+/** Names what a step or command runs on. For hosts, the name is a list of names and selectors. */
+export interface TargetReference {
+  kind: string
+  name: string
+}
+
+/** The fields in which the steps of plans, approvals and runs name their target. */
+export interface TargetedStep {
+  target?: TargetReference | null | undefined
+  hosts?: readonly (string | { host: string })[] | null | undefined
+  fields?: readonly { name: string; value: string }[] | null | undefined
+}
+
+/** The fields in which a typed command names its target. */
+export interface CommandTargetFields {
+  target?: TargetReference
+  hosts?: string[]
+  cluster?: string
+  database?: string
+}
+
+export interface TargetSuggestion {
+  value: string
+  description: string
+}
+
+/** How steps and typed commands refer to the targets of a kind. */
+export interface TargetUsage {
+  /** The placeholder of the command box. */
+  exampleCommand: string
+  /** The code of the refusal for a target that is not in the run's environment. */
+  invalidTargetCode: string
+  /** The prefix of lock names that only repeat a step's fields. */
+  redundantLockPrefix?: string
+  /** Returns the name of the step's target, if it is of this kind. */
+  readName: (step: TargetedStep) => string | undefined
+  toCommandFields: (name: string) => CommandTargetFields
+}
+
 /** A field in `definitions.json`, which is generated from the server's field definitions. */
 export interface FieldDefinition {
   name: string
@@ -40,7 +79,8 @@ export interface FieldInput {
 }
 
 /** A kind of target: its fields, its form's layout, its pages and its API. */
-export interface TargetKind<T extends Target> {
+export interface TargetKind<T extends Target> extends TargetUsage {
+  /** The kind's name in the API and in sentences. */
   noun: string
   /** The title of the list. */
   title: string
@@ -55,7 +95,8 @@ export interface TargetKind<T extends Target> {
   sections: readonly { title: string; isCollapsible?: boolean; inputs: Record<string, FieldInput> }[]
   /** The fields that refusals are about when they name none. */
   fieldByErrorCode: Record<string, string>
-  describeRemoval: (target: T) => string
+  describeRemoval(target: T): string
+  list: (limit: number, signal?: AbortSignal) => Promise<T[]>
   load: (name: string, signal: AbortSignal) => Promise<T>
   save: (name: string, body: Record<string, unknown>) => Promise<T>
   remove: (name: string) => Promise<unknown>

@@ -61,7 +61,7 @@ interface PlanStepProps {
 function PlanStep({ session, step, approvals, events, children }: PlanStepProps) {
   const decided = decisionOf(events, step.step_number)
   const alone = nobodyAsked(session) && passedOver(events, step.step_number)
-  const place = { connector: step.connector, hosts: (step.hosts ?? []).map((h) => h.host), host_count: step.host_counts?.total, rollout: step.rollout }
+  const place = { ...step, hosts: (step.hosts ?? []).map((h) => h.host), host_count: step.host_counts?.total }
   const approval = approvals.findLast((a) => a.step_numbers.includes(step.step_number))
   return (
     <>

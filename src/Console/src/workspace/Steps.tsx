@@ -250,7 +250,7 @@ function StepDetail({ session, step, approval, alone, events, at, host, onHost }
           <>
             <dt>Runs on</dt>
             <dd>
-              <Where place={{ connector: step.connector }} />
+              <Where place={{ ...step, hosts: [] }} />
             </dd>
           </>
         )}

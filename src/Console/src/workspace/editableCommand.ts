@@ -6,6 +6,7 @@ import type { Form } from '../commands/usePrompt'
 import { removeHeader } from '../design/Command'
 import { commandLine } from '../design/text'
 import { isGeneratedTicket } from '../executions/profiles'
+import { findTarget, formatTarget } from '../targets/reference'
 
 export interface EditableRequest {
   form: Partial<Form>
@@ -18,15 +19,14 @@ const readField = (step: Step, name: string) => step.fields?.find((field) => fie
 const fitsForm = (step: Step) =>
   !commandLine(step.command).startsWith('#!cavra ') && !['terminal', 'upload', 'download'].some((name) => readField(step, name))
 
-function formatTarget(step: Step): string {
-  const kind = ['database', 'cluster'].find((name) => readField(step, name))
-  if (kind) return `${kind}:${readField(step, kind).split(' ')[0]}`
-  return (step.hosts ?? []).map(({ host }) => host).join(' ')
+function formatStepTarget(step: Step): string {
+  const target = findTarget(step)
+  return target ? formatTarget(target) : ''
 }
 
 const toLine = (step: Step) => ({
   command: removeHeader(commandLine(step.command)).trimEnd(),
-  target: formatTarget(step),
+  target: formatStepTarget(step),
   become: readField(step, 'become'),
   rollback: step.rollback ? removeHeader(commandLine(step.rollback.command)) : '',
   no_rollback: readNoRollbackReason(readField(step, 'description')),
@@ -47,7 +47,7 @@ export function findEditableRequest(run: Session): EditableRequest | undefined {
   const [first] = steps
   if (!first || !steps.every(fitsForm)) return undefined
   const form = {
-    target: formatTarget(first),
+    target: formatStepTarget(first),
     reason: run.origin?.reason ?? '',
     ticket_id: isGeneratedTicket(run.ticket_id) ? '' : run.ticket_id,
     environment: run.environment,
