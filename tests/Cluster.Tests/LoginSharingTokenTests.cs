@@ -2,7 +2,7 @@ using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.Execution.Connections;
+using Cavra.Actors.WorkerAgent.Hosts.Connections;
 
 namespace Cavra.Actors.Cluster;
 

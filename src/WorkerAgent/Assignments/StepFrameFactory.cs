@@ -1,4 +1,5 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Databases;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Journal;
 using Cavra.Actors.Workers.Channel;
@@ -57,7 +58,7 @@ internal static class StepFrameFactory
         // Truncate the detail, or the server would reject the whole frame.
         Detail = end.Detail is { Length: > MaxDetailLength } detail ? detail[..MaxDetailLength] : end.Detail,
         ExitCode = end.ExitCode,
-        IsUnchanged = end.IsUnchanged || (step?.Database is not null && end.Outcome == StepOutcome.NotRun),
+        IsUnchanged = end.IsUnchanged || DatabaseStepRules.IsUnchanged(step, end),
         IsPartial = end.IsPartial,
         Unsaved = end.Unsaved,
         Findings = end.Findings,

@@ -4,8 +4,10 @@ using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Credentials;
+using Cavra.Actors.WorkerAgent.Databases;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Journal;
+using Cavra.Actors.WorkerAgent.Kubernetes;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Logging;
 
@@ -140,7 +142,7 @@ internal sealed partial class StepRunner(
                 : StepReason.SandboxError, downloadError);
         try
         {
-            using var logins = credentials.CreateCertificateProvider(command, step!.Database?.Jump is { } jump ? [jump] : prepared.Hosts);
+            using var logins = credentials.CreateCertificateProvider(command, DatabaseStepRules.FindTunnelHosts(step!) ?? prepared.Hosts);
             if (logins is not null)
                 prepared = prepared with { Certificates = logins, Credentials = [logins.PrivateKeyFile] };
             prepared = prepared with

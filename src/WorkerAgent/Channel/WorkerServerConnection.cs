@@ -2,8 +2,8 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Assignments;
-using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Hosting;
+using Cavra.Actors.WorkerAgent.Hosts.Connections;
 using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
 

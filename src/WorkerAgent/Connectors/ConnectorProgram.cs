@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.StepConnectors.Mcp;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.WorkerAgent.Connectors.Http;
 using Cavra.Actors.WorkerAgent.Connectors.Mcp;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 
 namespace Cavra.Actors.WorkerAgent.Connectors;
 

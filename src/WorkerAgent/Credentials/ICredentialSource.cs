@@ -1,6 +1,7 @@
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Hosts.Connections;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Credentials;

@@ -11,7 +11,7 @@ using Cavra.Actors.VaultIntegration.Logins;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
-using Cavra.Actors.WorkerAgent.Execution.Connections;
+using Cavra.Actors.WorkerAgent.Hosts.Connections;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Logging;

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using MySqlConnector;

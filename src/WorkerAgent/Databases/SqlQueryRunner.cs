@@ -1,5 +1,5 @@
 using Cavra.Actors.Runbooks.Databases;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Databases;

@@ -3,7 +3,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
 using Npgsql;

@@ -6,7 +6,7 @@ using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Databases;

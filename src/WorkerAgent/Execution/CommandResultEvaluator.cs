@@ -2,6 +2,7 @@ using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;

@@ -1,10 +1,11 @@
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.Copying;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
-using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
-using Cavra.Actors.WorkerAgent.HostChanges.Probes;
+using Cavra.Actors.WorkerAgent.Hosts.Commands;
+using Cavra.Actors.WorkerAgent.Hosts.Connections;
+using Cavra.Actors.WorkerAgent.Hosts.Copying;
+using Cavra.Actors.WorkerAgent.Hosts.Probes;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 

@@ -3,10 +3,10 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.Credentials;
-using Cavra.Actors.WorkerAgent.Execution.Connections;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
+using Cavra.Actors.WorkerAgent.Hosts.Connections;
+using Cavra.Actors.WorkerAgent.Kubernetes;
 using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 

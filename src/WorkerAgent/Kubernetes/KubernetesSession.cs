@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Secrets;

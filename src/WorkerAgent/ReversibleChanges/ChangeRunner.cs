@@ -2,7 +2,8 @@ using Cavra.Actors.Hosts.Probes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
-using Cavra.Actors.WorkerAgent.HostChanges.Inspections;
+using Cavra.Actors.WorkerAgent.Hosts.Commands;
+using Cavra.Actors.WorkerAgent.Hosts.Inspections;
 
 namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
 

@@ -1,6 +1,7 @@
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Databases;
 using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
@@ -19,8 +20,7 @@ internal sealed class PreviewDriftChecker(StepExecution step, StepOutputPump pum
     /// <summary>Returns the execution that repeats the step's preview, or null if there is none. It saves nothing.</summary>
     internal StepExecution? CreatePreviewExecution() => _preview is null ? null : step with
     {
-        // A database previews the step's own SQL, whose parameters can come from earlier steps.
-        Command = step.Planned!.Database is null ? _preview.Command : step.Command,
+        Command = DatabaseStepRules.FindPreviewCommand(step) ?? _preview.Command,
         IsPreview = true,
         Uploader = null,
         SavedObjects = step.Planned!.Undo is null ? null : step.SavedObjects,

@@ -3,6 +3,7 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Credentials;
+using Cavra.Actors.WorkerAgent.Kubernetes;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Credentials;

@@ -1,5 +1,5 @@
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.Execution.Connections;
+using Cavra.Actors.WorkerAgent.Hosts.Connections;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 

@@ -1,7 +1,7 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.Execution.Connections;
+using Cavra.Actors.WorkerAgent.Hosts.Connections;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;

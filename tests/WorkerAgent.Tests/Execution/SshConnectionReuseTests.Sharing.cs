@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.Execution.Connections;
+using Cavra.Actors.WorkerAgent.Hosts.Connections;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 

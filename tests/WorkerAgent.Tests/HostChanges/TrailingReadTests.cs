@@ -5,7 +5,7 @@ using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
-using Cavra.Actors.WorkerAgent.HostChanges;
+using Cavra.Actors.WorkerAgent.Hosts;
 
 namespace Cavra.Actors.WorkerAgent.Tests.HostChanges;
 

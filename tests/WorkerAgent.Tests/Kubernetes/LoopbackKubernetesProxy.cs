@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Kubernetes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;

@@ -1,7 +1,7 @@
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.HostChanges;
+using Cavra.Actors.WorkerAgent.Hosts;
 using Cavra.Actors.WorkerAgent.Kubernetes;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;

@@ -1,6 +1,6 @@
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 using MySqlConnector;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Checks;

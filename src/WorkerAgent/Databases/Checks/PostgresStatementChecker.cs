@@ -1,7 +1,7 @@
 using System.Data;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Npgsql;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Checks;

@@ -1,6 +1,6 @@
 using System.Data.Common;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using MySqlConnector;
 

@@ -2,7 +2,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using MySqlConnector;
 

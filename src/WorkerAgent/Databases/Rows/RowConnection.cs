@@ -1,6 +1,6 @@
 using System.Data;
 using Cavra.Actors.Databases;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Npgsql;
 using NpgsqlTypes;
 

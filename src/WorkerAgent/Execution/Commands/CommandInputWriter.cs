@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.WorkerAgent.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Commands;

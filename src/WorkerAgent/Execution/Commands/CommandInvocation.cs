@@ -1,6 +1,7 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Commands;

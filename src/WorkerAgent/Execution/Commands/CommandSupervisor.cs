@@ -4,7 +4,8 @@ using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Privacy;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
-using Cavra.Actors.WorkerAgent.HostChanges;
+using Cavra.Actors.WorkerAgent.Hosts;
+using Cavra.Actors.WorkerAgent.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Commands;

@@ -3,6 +3,7 @@ using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Hosts.Commands;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Commands;
 

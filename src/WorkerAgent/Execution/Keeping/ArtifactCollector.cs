@@ -1,5 +1,6 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Keeping;

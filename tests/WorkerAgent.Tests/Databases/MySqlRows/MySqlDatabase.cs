@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
-using Cavra.Actors.WorkerAgent.Connectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Databases.MySqlRows;
 using Cavra.Actors.WorkerAgent.Tests.Execution;
 using MySqlConnector;

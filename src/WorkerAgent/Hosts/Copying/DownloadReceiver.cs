@@ -1,0 +1,74 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Execution;
+using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.Hosts.Commands;
+
+namespace Cavra.Actors.WorkerAgent.Hosts.Copying;
+
+/// <summary>Streams a host's file to the server. The content reaches neither the step's output nor the worker's disk.</summary>
+internal sealed class DownloadReceiver(CommandInvocation invocation, TimeProvider time)
+{
+    private readonly TransferReporter _reporter = new(invocation, time);
+    private string? _sha256;
+    private string? _problem;
+
+    internal async Task<StepExecutionResult> RunAsync(
+        Func<CommandInvocation, CancellationToken, Task<StepExecutionResult>> run, CancellationToken cancellationToken)
+    {
+        if (invocation.Step.Planned!.Hosts.Length != 1)
+            return StepExecutionResult.CreateNotRun(StepReason.ExpectationFailed, "a download needs exactly one host");
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var result = await run(invocation with { CaptureOutput = output => ReceiveAsync(output, stop) }, stop.Token);
+        if (_problem is not null)
+        {
+            var reason = cancellationToken.IsCancellationRequested ? StepReason.Cancelled : StepReason.ExpectationFailed;
+            return result with { Outcome = StepOutcome.Failed, Reason = reason, ExitCode = null, Detail = _problem };
+        }
+
+        return result.Outcome == StepOutcome.Succeeded ? result with { StdoutTail = await _reporter.CompleteAsync(_sha256!) } : result;
+    }
+
+    private async Task ReceiveAsync(Stream output, CancellationTokenSource stop)
+    {
+        try
+        {
+            await StoreAsync(output, stop.Token);
+            // The exit code travels on the other stream, and can arrive although the connection is lost before the last content.
+            if (output is RemoteOutputStream { HasStarted: true, IsPastEndMark: false })
+                _problem = "the transfer was interrupted";
+        }
+        catch (Exception error) when (error is OrchestratorClientException or OperationCanceledException)
+        {
+            _problem = $"the file was not downloaded: {error.Message}";
+            await stop.CancelAsync();
+            await output.CopyToAsync(Stream.Null, CancellationToken.None);
+        }
+    }
+
+    /// <summary>The server hands out what is stored only if the step succeeds.</summary>
+    private async Task StoreAsync(Stream output, CancellationToken cancellationToken)
+    {
+        var server = invocation.Step.CopyChunks!;
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var buffer = new byte[FileCopy.ChunkBytes];
+        var saving = Task.CompletedTask;
+        var number = 0;
+        while (await output.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken) is > 0 and var length)
+        {
+            await saving;
+            if (++number > FileCopy.MaxChunks)
+                throw new OrchestratorClientException(ApiError.FileTooLarge, "it has grown beyond 1 GiB");
+            saving = server.SaveChunkAsync(number, buffer[..length], cancellationToken);
+            hash.AppendData(buffer, 0, length);
+            await _reporter.AddAsync(length);
+        }
+
+        await saving;
+        _sha256 = Convert.ToHexStringLower(hash.GetHashAndReset());
+        var summary = FormattableString.Invariant($"{_sha256} {_reporter.Bytes}");
+        await server.SaveChunkAsync(FileCopy.SummaryChunk, Encoding.ASCII.GetBytes(summary), cancellationToken);
+    }
+}

@@ -1,0 +1,27 @@
+using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.Execution.Keeping;
+using Cavra.Actors.WorkerAgent.ReversibleChanges;
+
+namespace Cavra.Actors.WorkerAgent.Hosts.Copying;
+
+/// <summary>Writes the progress of a long transfer, and the size and hash of a finished one, to the step's output.</summary>
+internal sealed class TransferReporter(CommandInvocation invocation, TimeProvider time)
+{
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
+    private long _reportedAt = time.GetTimestamp();
+
+    internal long Bytes { get; private set; }
+
+    internal async Task AddAsync(int bytes)
+    {
+        Bytes += bytes;
+        if (time.GetElapsedTime(_reportedAt) < ProgressInterval)
+            return;
+        _reportedAt = time.GetTimestamp();
+        await invocation.Pump.WriteStatusAsync($"{invocation.Host!.Name}: {ArtifactUploader.FormatSize(Bytes)} transferred\n");
+    }
+
+    /// <summary>Returns the text that was written.</summary>
+    internal Task<string> CompleteAsync(string sha256) =>
+        invocation.WriteOutputAsync(FormattableString.Invariant($"{Bytes} bytes, SHA-256 {sha256}, {invocation.Step.Planned!.Copy!.Path}\n"));
+}
