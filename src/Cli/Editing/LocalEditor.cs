@@ -5,7 +5,7 @@ namespace Cavra.Actors.Cli.Editing;
 /// <summary>Runs the user's editor on this machine.</summary>
 internal static class LocalEditor
 {
-    private static readonly string[] DefaultEditors = ["/usr/bin/editor", "/usr/bin/vi", "/usr/bin/nano"];
+    private static readonly string[] DefaultEditors = ["editor", "vi", "nano"];
 
     /// <summary>Returns the editor's command. Without a terminal, only one that the user has chosen can work.</summary>
     internal static string Find(CliContext context)
@@ -14,7 +14,10 @@ internal static class LocalEditor
             return editor;
         if (!context.CanPrompt)
             throw new CliFailureException("there is no terminal for an editor. Set EDITOR to a command that changes the file.", ExitCodes.Usage);
-        return OperatingSystem.IsWindows() ? "notepad" : Array.Find(DefaultEditors, File.Exists) ?? "vi";
+        if (OperatingSystem.IsWindows())
+            return "notepad";
+        var folders = (context.GetVariable("PATH") ?? "").Split(':');
+        return Array.Find(DefaultEditors, name => Array.Exists(folders, folder => File.Exists($"{folder}/{name}"))) ?? "vi";
     }
 
     /// <summary>Returns the editor's exit code.</summary>
