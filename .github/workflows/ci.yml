@@ -41,14 +41,7 @@ jobs:
           # Version numbers and upgrade tests need the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-dotnet@v4
-        with:
-          global-json-file: global.json
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 20
-      # The slow tier installs Vault, Kubernetes, Compose and MySQL with micromamba.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: ./.github/actions/prepare
       # The tests create SSH hosts, network namespaces and control groups, which needs root.
       - name: Build, test and lint
         run: |
@@ -72,16 +65,9 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-dotnet@v4
-        with:
-          global-json-file: global.json
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 20
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: ./.github/actions/prepare
       - name: Build and test the packages
         run: |
-          sudo apt-get update
           sudo apt-get install -y --no-install-recommends debootstrap debian-archive-keyring buildah containernetworking-plugins \
             qemu-system-x86
           sudo chown -R root: .
