@@ -42,6 +42,9 @@ public sealed class RequirementsScriptTests : IDisposable
     [InlineData("! describe_old_distribution <(echo ID=ubuntu VERSION_ID=24.04) postgresql | grep -q supported", 0)]
     [InlineData("! describe_old_distribution <(echo ID=debian VERSION_ID=11) bubblewrap | grep -q supported", 1)]
     [InlineData("! describe_old_distribution <(echo ID=debian VERSION_ID=13) bubblewrap | grep -q supported", 0)]
+    [InlineData("describe_missing_browser <(echo ID=ubuntu) jq chromium-headless-shell | grep -q Chrome", 0)]
+    [InlineData("describe_missing_browser <(echo ID=ubuntu) jq | grep -q Chrome", 1)]
+    [InlineData("describe_missing_browser <(echo ID=debian) chromium-headless-shell | grep -q Chrome", 1)]
     public async Task Check_OnOtherDistribution_AcceptsOnlySupportedVersions(string check, int exitCode)
     {
         var script = Path.Combine(FindRepositoryRoot(), "deploy", "packages", "requirements");
@@ -50,6 +53,27 @@ public sealed class RequirementsScriptTests : IDisposable
         await shell.WaitForExitAsync();
 
         shell.ExitCode.ShouldBe(exitCode);
+    }
+
+    [Theory]
+    [InlineData("mariadbd", "mariadb-server", false)]
+    [InlineData("apparmor_parser", "apparmor", false)]
+    [InlineData("ansible-playbook", "ansible-core", true)]
+    [InlineData("sqlite3", "sqlite3", true)]
+    public async Task MissingPackages_ProgramOutsideUsr_IsMissingOnlyIfSandboxesRunIt(string program, string package, bool isMissing)
+    {
+        File.CreateSymbolicLink(Path.Combine(_folder, program), "/bin/sh");
+        // Hide the machine's own programs from every check that does not use the PATH.
+        const string script = """
+            source <(sed -E 's#/usr/(local/)?s?bin|/sbin#/nonexistent#g' "$1")
+            verb=test-slow PATH="$2" missing_packages 2>/dev/null | grep -qx "$3"
+            """;
+        var requirements = Path.Combine(FindRepositoryRoot(), "deploy", "packages", "requirements");
+
+        using var shell = Process.Start("bash", ["-c", script, "bash", requirements, _folder, package]);
+        await shell.WaitForExitAsync();
+
+        shell.ExitCode.ShouldBe(isMissing ? 0 : 1);
     }
 
     private static string FindRepositoryRoot()
