@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Deploy.Packages;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Deploy;
 
@@ -8,8 +9,7 @@ internal sealed class HelmRunner(string folder)
 {
     private static readonly string LocalInstallFolder = Path.Combine(DeployFiles.RepositoryRoot, "artifacts/helm/bin");
 
-    internal static bool IsInstalled { get; } =
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Append(LocalInstallFolder).Any(f => File.Exists(Path.Combine(f, "helm")));
+    internal static bool IsInstalled { get; } = TestPrograms.Find("helm") is not null || File.Exists(Path.Combine(LocalInstallFolder, "helm"));
 
     internal Task<(int Code, string Output)> RunHelmAsync(string arguments) =>
         new IsolatedShell(folder, path: LocalInstallFolder).RunCommandAsync("helm " + arguments);

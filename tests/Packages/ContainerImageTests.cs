@@ -38,7 +38,7 @@ public sealed class ContainerImageTests : IDisposable
     [RootFact("a root folder of its own", requiresMount: true)]
     public async Task Dockerfile_BuiltStepByStep_ServerAndWorkerRunRunbook()
     {
-        Assert.SkipWhen(ProgramsFactAttribute.GetSkipReason("micromamba") is not null, "not installed: micromamba");
+        TestPrograms.Require("micromamba");
         File.SetUnixFileMode(_folder, (UnixFileMode)0b111_101_101);
         await File.WriteAllTextAsync(Path.Combine(_folder, "rb-image.yaml"), Runbook);
         await File.WriteAllTextAsync(Path.Combine(_folder, "job"), RunRunbookScript);

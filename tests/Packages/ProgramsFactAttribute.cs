@@ -1,3 +1,5 @@
+using Cavra.Actors.Testing.Facts;
+
 namespace Cavra.Actors.Packages;
 
 /// <summary>
@@ -6,8 +8,6 @@ namespace Cavra.Actors.Packages;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class ProgramsFactAttribute : FactAttribute
 {
-    private static readonly string[] SearchPaths = [.. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':'), "/usr/sbin", "/sbin"];
-
     public ProgramsFactAttribute(params string[] programs)
     {
         Programs = programs;
@@ -20,7 +20,7 @@ public sealed class ProgramsFactAttribute : FactAttribute
     /// <summary>Returns the reason to skip a test that needs root and these programs, or null if the test can run.</summary>
     internal static string? GetSkipReason(params IEnumerable<string> programs)
     {
-        var missing = programs.Where(p => !SearchPaths.Any(f => File.Exists(Path.Combine(f, p)))).ToList();
+        var missing = programs.Where(program => TestPrograms.Find(program) is null).ToList();
         if (!Environment.IsPrivilegedProcess) return "needs root: it makes a system of its own";
         return missing.Count > 0 ? $"not installed: {string.Join(", ", missing)}" : null;
     }

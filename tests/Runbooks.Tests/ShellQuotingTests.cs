@@ -4,6 +4,7 @@ using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Tests;
@@ -22,11 +23,11 @@ public sealed class ShellQuotingTests
 
     /// <summary>Each program name is a symlink to a script that prints its own name and arguments.</summary>
     [Theory]
-    [InlineData("/bin/bash")]
-    [InlineData("/bin/dash")]
-    public async Task FormatCommand_RunByRealShell_YieldsSameArgv(string shell)
+    [InlineData("bash")]
+    [InlineData("dash")]
+    public async Task FormatCommand_RunByRealShell_YieldsSameArgv(string shellName)
     {
-        Assert.SkipUnless(File.Exists(shell), $"{shell} is not installed");
+        var shell = TestPrograms.Require(shellName);
         var random = new Random(1);
         var characters = Enumerable.Range(1, 127).Select(c => (char)c).Concat("é日\u00a0''  ").ToArray();
         string[] words = [.. characters.Select(c => c.ToString()), .. Enumerable.Range(0, 2000).Select(i => random.GetString(characters, i % 7))];

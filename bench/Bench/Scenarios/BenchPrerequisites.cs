@@ -1,3 +1,5 @@
+using Cavra.Actors.Testing.Facts;
+
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>Checks what scenarios need from the machine. Each property names what is missing, or is null.</summary>
@@ -7,9 +9,9 @@ internal static class BenchPrerequisites
 
     internal static string? MissingForSshHosts =>
         !Environment.IsPrivilegedProcess ? "root"
-        : !File.Exists("/usr/sbin/sshd") ? $"an OpenSSH server, {InstallHint}"
+        : TestPrograms.FindInUsr("/usr/sbin/sshd") is null ? $"an OpenSSH server, {InstallHint}"
         : null;
 
     internal static string? MissingForPlaybooks =>
-        MissingForSshHosts ?? (File.Exists("/usr/bin/ansible-playbook") ? null : $"Ansible, {InstallHint}");
+        MissingForSshHosts ?? (TestPrograms.FindInUsr("ansible-playbook") is null ? $"Ansible, {InstallHint}" : null);
 }

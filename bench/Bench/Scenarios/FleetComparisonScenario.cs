@@ -1,3 +1,5 @@
+using Cavra.Actors.Testing.Facts;
+
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
@@ -14,7 +16,7 @@ internal sealed class FleetComparisonScenario : IScenario
 
     public Task RunAsync(BenchContext context, CancellationToken cancellationToken) => BenchFleet.UseAsync(async fleet =>
     {
-        var hasAnsible = File.Exists("/usr/bin/ansible-playbook");
+        var hasAnsible = TestPrograms.FindInUsr("ansible-playbook") is not null;
         if (!hasAnsible)
             await Console.Error.WriteLineAsync($"bench: {Name}: skipping Ansible, which is not installed. Run 'apt-get install ansible-core'");
         (string Label, FleetWorkload Workload)[] rows =

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Postgres;
 using Npgsql;
 
@@ -38,9 +39,8 @@ public sealed class DatabaseRestoreTests(ApiFixture fixture)
         var connection = new NpgsqlConnectionStringBuilder(
             arguments.Select(a => a[(a.IndexOf("Host=", StringComparison.Ordinal) is var i and >= 0 ? i : a.Length)..]).First(a => a.Length > 0)
         );
-        var bin = Directory.EnumerateDirectories("/usr/lib/postgresql").OrderBy(d => int.Parse(Path.GetFileName(d))).Last() + "/bin";
         var startInfo = new ProcessStartInfo(
-            Path.Combine(bin, tool),
+            TestPrograms.Require(tool),
             arguments.Select(a => a.Contains("Host=", StringComparison.Ordinal) ? $"--dbname={connection.Database}" : a)
         )
         {

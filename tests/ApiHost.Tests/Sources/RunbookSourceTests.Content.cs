@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.ApiHost.Tests.Sources;
 
@@ -73,7 +74,7 @@ public sealed partial class RunbookSourceTests
     [Fact]
     public async Task Sync_LfsFileOverHttpsAndSsh_MatchesGitLfs()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/git-lfs"), "needs Git LFS: apt-get install git-lfs");
+        TestPrograms.Require("git-lfs");
         var lfs = await PushLfsFileAsync();
         var clone = _git.RepositoryPath + ".clone";
         await _git.RunProgramAsync("git", "clone", "-q", "-c", "filter.lfs.process=git-lfs filter-process", _git.Url, clone);

@@ -10,7 +10,7 @@ public sealed partial class RunbookSourceTests
     public async Task Sync_RequirementsWithLockFile_SavesPinnedContentAndRefusesOther()
     {
         TestPrerequisites.RequireSandbox();
-        Assert.SkipUnless(File.Exists("/usr/bin/ansible-galaxy"), "needs Ansible: apt-get install ansible-core");
+        TestPrograms.Require("ansible-galaxy");
         var origin = new Uri(_git.Url).GetLeftPart(UriPartial.Authority);
         var role = await CreateSubmoduleRepositoryAsync(("meta/main.yml", "dependencies: []\n"), ("tasks/main.yml", "- ping:\n"));
         _git.Interceptor = GalaxyServerStandIn.HandleRequestAsync;
@@ -37,7 +37,7 @@ public sealed partial class RunbookSourceTests
     [Fact]
     public async Task InstallRequirements_ResultAboveSizeLimit_Fails()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/ansible-galaxy"), "needs Ansible: apt-get install ansible-core");
+        TestPrograms.Require("ansible-galaxy");
         var folder = (await _git.RunGitAsync("rev-parse", "--show-toplevel")).Trim();
         // Even the archive of an empty installation has headers.
         var options = new GalaxyOptions([]) { MaxInstalledBytes = 100 };
@@ -51,7 +51,7 @@ public sealed partial class RunbookSourceTests
     [Fact]
     public async Task Sync_RequirementOnServerThatIsNotAllowed_RefusesCommitAndNamesTheServer()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/ansible-galaxy"), "needs Ansible: apt-get install ansible-core");
+        TestPrograms.Require("ansible-galaxy");
         await PushPlaybookAsync(("play/roles/requirements.yml", $"- src: git+{_git.SecondOrigin}/role.git\n"));
 
         GetProblem(await AddAndSyncSourceAsync(CreateTenant(), new { url = _git.Url, path = "runbooks" }))

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.ApiHost.Tests.Sources;
 
@@ -64,7 +65,7 @@ public sealed partial class RunbookSourceTests
     [NightlyData("openpgp")]
     public async Task Sync_SignerRemoved_RevokesTrustInSignedPreviews(string format)
     {
-        Assert.SkipUnless(format == "ssh" || File.Exists("/usr/bin/gpg-agent"), "needs gpg and its agent: apt-get install gnupg");
+        if (format != "ssh") TestPrograms.Require("gpg-agent");
         var tenant = CreateTenant();
         // Keep the name short: the path of the gpg-agent socket is limited to 108 bytes.
         var keyDirectory = Directory.CreateTempSubdirectory("keys-").FullName;

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Git;
 
 namespace Cavra.Actors.ApiHost.Tests.Sources;
@@ -206,7 +207,7 @@ public sealed partial class RunbookSourceTests(RunbookSourceFixture fixture) : I
     [Fact]
     public async Task Sync_PgpSignersConfigured_AcceptsOnlyTheirCommits()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/gpg-agent"), "needs gpg and its agent: apt-get install gnupg");
+        TestPrograms.Require("gpg-agent");
         var tenant = CreateTenant();
         // Keep the name short: gpg-agent creates its socket in this directory, and a socket path is limited to 108 bytes.
         var keyDirectory = Directory.CreateTempSubdirectory("pgp-").FullName;

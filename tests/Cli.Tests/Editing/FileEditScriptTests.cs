@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Cli.Tests.Editing;
 
@@ -56,7 +57,7 @@ public sealed class FileEditScriptTests : IDisposable
     [InlineData("busybox")]
     public async Task RandomLinesOfAnyBytes_EndAsEdited(string shell)
     {
-        Assert.SkipUnless(File.Exists("/bin/" + shell), $"needs {shell}");
+        TestPrograms.Require(shell);
         _shell = shell;
         var random = new Random(7);
         string CreateLine() => string.Concat(Enumerable.Range(0, random.Next(40)).Select(_ => (char)random.Next(1, 256))) + ".\n";

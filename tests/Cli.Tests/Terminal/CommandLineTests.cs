@@ -2,6 +2,7 @@ using System.CommandLine.Parsing;
 using Cavra.Actors.Cli.Parsing;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tests.StandIn;
+using Cavra.Actors.Testing.Facts;
 using YamlDotNet.RepresentationModel;
 
 namespace Cavra.Actors.Cli.Tests.Terminal;
@@ -183,7 +184,7 @@ public sealed class CommandLineTests
     [InlineData(".[", 2, "", 0)]
     public async Task Jq_FiltersOutput_OrFailsBeforeAnyRequest(string expression, int exitCode, string output, int requests)
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/jq"), "jq is not installed");
+        TestPrograms.Require("jq");
         await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/executions", ApiResponseSamples.BuildSession());
         using var cli = new CliTestHarness(api);
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.CommandAnalysis.Tests.Differential;
 
@@ -36,7 +37,7 @@ internal static class CommandSandbox
     public static bool IsAvailable { get; } = Array.TrueForAll(["bwrap", "strace", "bash", "dash", "git", "tar"], IsInstalled)
         && Environment.GetEnvironmentVariable("CAVRA_TEST_MISSING")?.Contains("sandbox", StringComparison.Ordinal) != true;
 
-    public static bool IsInstalled(string program) => File.Exists("/usr/bin/" + program) || File.Exists("/usr/sbin/" + program);
+    public static bool IsInstalled(string program) => TestPrograms.FindInUsr(program) is not null;
 
     /// <summary>Runs the scripts and returns a description of each one that changed a file or started an unexpected program.</summary>
     public static async Task<List<string>> FindViolationsAsync(IReadOnlyList<SandboxCommand> commands)
@@ -120,8 +121,8 @@ internal static class CommandSandbox
             .. tracer, "bwrap", "--unshare-all", "--die-with-parent", "--new-session", "--cap-drop", "ALL", "--uid", "1000", "--gid", "1000",
             .. ((string[])["/usr", "/etc", "/bin", "/sbin", "/lib", "/lib64"]).SelectMany(folder => (string[])["--ro-bind-try", folder, folder]),
             "--dev", "/dev", "--proc", "/proc", "--remount-ro", "/proc", "--tmpfs", "/tmp", "--bind", root + "/work", "/work",
-            "--ro-bind", root + "/scripts", "/scripts", "--remount-ro", "/", "--clearenv", "--setenv", "PATH", "/usr/bin:/usr/sbin",
-            "--setenv", "HOME", "/work/home", "--", .. command,
+            "--ro-bind", root + "/scripts", "/scripts", "--remount-ro", "/", "--clearenv",
+            "--setenv", "PATH", "/usr/bin:/usr/sbin:/usr/local/bin:/usr/local/sbin", "--setenv", "HOME", "/work/home", "--", .. command,
         ];
         using var process = Process.Start(new ProcessStartInfo(argv[0], argv[1..]) { RedirectStandardError = true, UseShellExecute = false })!;
         try

@@ -50,11 +50,7 @@ public sealed class ChromiumFixture : IAsyncLifetime
     }
 
     private static string FindExecutable() =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(':')
-            .SelectMany(folder => ExecutableNames.Select((name, rank) => (Path: Path.Combine(folder, name), Rank: rank)))
-            .Where(found => File.Exists(found.Path))
-            .MinBy(found => found.Rank).Path
+        ExecutableNames.Select(TestPrograms.Find).FirstOrDefault(path => path is not null)
         ?? throw new InvalidOperationException("there is no chromium on the PATH; ./cavra test --slow installs it");
 }
 

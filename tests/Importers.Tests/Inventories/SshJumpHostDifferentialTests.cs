@@ -1,12 +1,11 @@
 using System.Diagnostics;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Importers.Tests.Inventories;
 
 /// <summary>Compares imported jump hosts with what <c>ssh -G</c> reports, which makes no connection.</summary>
 public sealed class SshJumpHostDifferentialTests
 {
-    private const string SshProgram = "/usr/bin/ssh";
-
     [Theory]
     [InlineData("ProxyJump admin@gate:2022", "ssh://admin@gate:2022")]
     [InlineData("ProxyJump gate", "gate")]
@@ -19,7 +18,7 @@ public sealed class SshJumpHostDifferentialTests
     [InlineData("ProxyCommand ssh ssh://first@gate:2022 -l second -p 2023 -W %h:%p", "ssh://first@gate:2022 -l second -p 2023")]
     public async Task Read_JumpHost_HasTheAddressUserAndPortThatSshUses(string option, string jumpArguments)
     {
-        Assert.SkipUnless(File.Exists(SshProgram), "needs ssh: apt-get install openssh-client");
+        TestPrograms.Require("ssh");
         var config = $"Host web\n  User deploy\n  {option}\nHost gate*\n  HostName %h.example.com\n  User ops\n  Port 2200\n";
 
         var hosts = HostFileTestHelper.ReadFile(config).Hosts;
@@ -53,7 +52,7 @@ public sealed class SshJumpHostDifferentialTests
             await File.WriteAllTextAsync(path, config);
             using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
             using var ssh = Process.Start(
-                new ProcessStartInfo(SshProgram, ["-G", "-T", "-F", path, .. arguments]) { RedirectStandardOutput = true, UseShellExecute = false })!;
+                new ProcessStartInfo("ssh", ["-G", "-T", "-F", path, .. arguments]) { RedirectStandardOutput = true, UseShellExecute = false })!;
             var output = await ssh.StandardOutput.ReadToEndAsync(timeout.Token);
             return output.Split('\n').Select(line => line.Split(' ', 2)).ToLookup(parts => parts[0], parts => parts[^1], StringComparer.Ordinal);
         }

@@ -145,8 +145,12 @@ public sealed class EmailDeliveryTests
 
         public static async Task<SmtpServerProcess> StartAsync()
         {
+            // Only the system's Python sees the distribution's package.
+            const string Launch = """
+                for python in /usr/bin/python3 python3; do "$python" -c 'import aiosmtpd' 2>/dev/null && exec "$python" -c "$0"; done
+                """;
             var process = Process.Start(
-                new ProcessStartInfo("/usr/bin/python3", ["-c", SmtpServerScript])
+                new ProcessStartInfo("sh", ["-c", Launch, SmtpServerScript])
                 {
                     RedirectStandardOutput = true,
                     UseShellExecute = false,

@@ -3,6 +3,7 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Facts;
 using static Cavra.Actors.Wire.ShellQuoting;
 
 namespace Cavra.Actors.Policy;
@@ -98,11 +99,11 @@ public sealed class KnownValuePropertyTests
     [InlineData("drop database 'a b'; $x * \\ {1}")]
     public async Task Analyze_EachForm_FindsTheArgumentsThatBashPasses(string word)
     {
-        Assert.SkipUnless(File.Exists("/bin/bash"), "bash is not installed");
+        TestPrograms.Require("bash");
         string[] words = ["/usr/bin/printf", "<%s>", word, "end"];
         var scripts = Forms.Select(form => form(word, text => FormatWith(words, 2, text))).ToList();
         var combined = string.Concat(scripts.Select(script => $"({script}); echo\n"));
-        using var bash = Process.Start(new ProcessStartInfo("/bin/bash", ["-c", combined]) { RedirectStandardOutput = true, UseShellExecute = false })!;
+        using var bash = Process.Start(new ProcessStartInfo("bash", ["-c", combined]) { RedirectStandardOutput = true, UseShellExecute = false })!;
 
         var output = await bash.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(1));
 

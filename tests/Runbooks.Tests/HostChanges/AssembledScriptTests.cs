@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Runbooks.Tests.HostChanges;
 
@@ -56,10 +57,8 @@ public sealed class AssembledScriptTests
     /// <summary>Returns the messages about unassigned variables (SC2154) and syntax errors (SC1072).</summary>
     private static async Task<List<string>> RunShellCheckAsync(string script)
     {
-        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
-        Assert.SkipUnless(folders.Any(folder => File.Exists(Path.Combine(folder, "shellcheck"))), "ShellCheck is not installed.");
         string[] arguments = ["--norc", "--shell=bash", "--format=json", "--include=SC2154,SC1072", "-"];
-        var startInfo = new ProcessStartInfo("shellcheck", arguments)
+        var startInfo = new ProcessStartInfo(TestPrograms.Require("shellcheck"), arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Tests.Inputs;
@@ -19,11 +20,11 @@ public sealed class ScriptInputFormatterTests
     }
 
     [Theory]
-    [InlineData("/bin/bash")]
-    [InlineData("/bin/dash")]
-    public async Task ShowValues_RunByRealShell_PrintsWhatTheBoundScriptPrints(string shell)
+    [InlineData("bash")]
+    [InlineData("dash")]
+    public async Task ShowValues_RunByRealShell_PrintsWhatTheBoundScriptPrints(string shellName)
     {
-        Assert.SkipUnless(File.Exists(shell), $"{shell} is not installed");
+        var shell = TestPrograms.Require(shellName);
         const string Template = """a=1; printf '[%s]' {{inputs.x}} "$a{{inputs.x}}" p{{inputs.x}}s "$(printf %s {{inputs.x}})" "\"{{inputs.x}}" """;
         var random = new Random(1);
         var bound = Enumerable.Range(0, 100).Select(i => random.GetString("a1 '\"\\$`(){}*;#!~&\u00e9", i % 8))

@@ -1,4 +1,5 @@
 using Cavra.Actors.SystemTests.Hosts;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.SystemTests.Databases;
 
@@ -10,7 +11,7 @@ public sealed class DatabaseShellTests(DatabaseInstallationFixture fixture)
     [Fact]
     public async Task Transaction_TypedLineByLine_RunsAfterOneApproval_AndIsUndone()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/tmux"), "needs tmux");
+        TestPrograms.Require("tmux");
         using var database = new DbaDatabase(fixture, null);
         await database.CreateAsync("CREATE TABLE jobs (id serial PRIMARY KEY, n int); INSERT INTO jobs (n) VALUES (10), (20)");
         await using var terminal = new TmuxTerminal { FirstPrompt = Prompt };
@@ -37,7 +38,7 @@ public sealed class DatabaseShellTests(DatabaseInstallationFixture fixture)
     [InlineData("mariadb")]
     public async Task TutorialSessions_EndAsInTheClient_OrAreRefusedFirst(string client)
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/tmux"), "needs tmux");
+        TestPrograms.Require("tmux");
         using var database = await CreateShopAsync(client);
 
         await new ClientComparison(fixture, database, client).CompareAsync(database.Name, Prompt, quickCount: 2);
@@ -46,7 +47,7 @@ public sealed class DatabaseShellTests(DatabaseInstallationFixture fixture)
     [Fact]
     public async Task Variable_WorksWithinItsQueue_AndIsRefusedAfterIt()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/tmux"), "needs tmux");
+        TestPrograms.Require("tmux");
         using var database = await CreateShopAsync("mariadb");
         await using var terminal = new TmuxTerminal { FirstPrompt = Prompt };
         await terminal.StartAsync(fixture.Installation, "false", "shell", database.Name, "-t", database.Name);

@@ -1,3 +1,4 @@
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.WorkerAgent.Tests.Execution;
 using Npgsql;
@@ -170,7 +171,7 @@ public sealed class PostgresBehaviorTests(DatabaseInstallationFixture fixture) :
     [InlineData("connector: sql, command: ['URL', 'SET search_path = team']", "completed")]
     public async Task Step_BehindPgBouncer_LeavesNoSessionState(string step, string state)
     {
-        Assert.SkipUnless(File.Exists("/usr/sbin/pgbouncer"), "PgBouncer is not installed");
+        TestPrograms.Require("pgbouncer");
         using var pooler = await PgBouncerProcess.StartAsync(WriterConnectionString, "transaction");
         using var proxy = new UnixSocketTcpProxy(pooler.SocketPath);
         using var target = await SqlTarget.AddPostgresAsync(fixture, proxy.Port);

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Receivers;
 using Cavra.Actors.Testing.Ssh;
 
@@ -39,9 +40,8 @@ public sealed class NginxHostFixture : IAsyncLifetime
     private HostSystemd? _systemd;
 
     internal static string? SkipReason { get; } = new SshHostsFactAttribute().Skip
-        ?? (HostSystemd.IsAvailable && File.Exists("/usr/sbin/nginx")
-            ? null
-            : "needs nginx, systemd and control groups of version 1");
+        ?? TestPrograms.GetUsrSkipReason("/usr/sbin/nginx")
+        ?? (HostSystemd.IsAvailable ? null : "needs systemd and control groups");
 
     internal SshHostFixture Hosts { get; private set; } = null!;
 

@@ -1,3 +1,5 @@
+using Cavra.Actors.Testing.Facts;
+
 namespace Cavra.Actors.SystemTests.Hosts;
 
 /// <summary>Does jobs in <c>cavra shell</c>, on a real terminal and a prod host with systemd and nginx.</summary>
@@ -11,7 +13,7 @@ public sealed partial class ShellSystemTests
     public ShellSystemTests(NginxHostFixture site)
     {
         Assert.SkipWhen(NginxHostFixture.SkipReason is not null, NginxHostFixture.SkipReason ?? "");
-        Assert.SkipUnless(File.Exists("/usr/bin/tmux"), "needs tmux");
+        TestPrograms.Require("tmux");
         _site = site;
     }
 

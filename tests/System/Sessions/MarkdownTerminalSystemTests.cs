@@ -3,6 +3,7 @@ using System.IO.Compression;
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Credentials;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.SystemTests.Sessions;
 
@@ -87,7 +88,7 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
     [Fact]
     public async Task Run_ZshBlock_RunsInZsh()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/zsh"), "zsh is not installed");
+        TestPrograms.RequireInUsr("zsh");
         var run = await StartPageAsync("rb-zsh", BuildPage("rb-zsh", ("zsh", "# critical: true\nwords=(one two); echo \"$words[1] $ZSH_NAME\"")));
 
         await fixture.Client.WaitForEventAsync(run, "approval.notified");

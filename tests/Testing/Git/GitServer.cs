@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Testing.Facts;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -109,7 +110,9 @@ public sealed class GitServer : IAsyncDisposable
             PermitRootLogin prohibit-password
             """);
         Directory.CreateDirectory("/run/sshd");
-        _sshd = Process.Start(new ProcessStartInfo("/usr/sbin/sshd", ["-D", "-e", "-f", GetPath("sshd_config")]) { RedirectStandardError = true, UseShellExecute = false })!;
+        string[] arguments = ["-D", "-e", "-f", GetPath("sshd_config")];
+        var sshd = TestPrograms.Require("sshd");
+        _sshd = Process.Start(new ProcessStartInfo(sshd, arguments) { RedirectStandardError = true, UseShellExecute = false })!;
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (await _sshd.StandardError.ReadLineAsync(timeout.Token) is { } line && !line.Contains("listening", StringComparison.Ordinal)) { }
     }

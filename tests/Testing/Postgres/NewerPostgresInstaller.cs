@@ -1,3 +1,4 @@
+using Cavra.Actors.Testing.Facts;
 using Xunit.v3;
 
 namespace Cavra.Actors.Testing.Postgres;
@@ -25,8 +26,7 @@ internal static class NewerPostgresInstaller
 
     private static string FindPackageManager()
     {
-        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
-        var packageManager = new[] { "micromamba", "mamba", "conda" }.FirstOrDefault(name => folders.Any(f => File.Exists(Path.Combine(f, name))));
+        var packageManager = TestPrograms.Find("micromamba") ?? TestPrograms.Find("mamba") ?? TestPrograms.Find("conda");
         if (packageManager is not null) return packageManager;
         const string MissingMessage = "needs micromamba, mamba or conda on PATH, for a PostgreSQL that is newer than the distribution's";
         // Skip the test on a developer's machine, but fail it in CI.

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using Cavra.Actors.Storage.LocalServer;
+using Cavra.Actors.Testing.Facts;
 using Npgsql;
 
 namespace Cavra.Actors.Testing.Postgres;
@@ -38,7 +39,7 @@ public sealed class PgBouncerProcess : IDisposable
             default_pool_size = 40
             """);
         // Like PostgreSQL, PgBouncer refuses to run as root.
-        var argv = PostgresOsUser.ResolveUser().BuildCommandLine("/usr/sbin/pgbouncer", "-q", settingsFile);
+        var argv = PostgresOsUser.ResolveUser().BuildCommandLine(TestPrograms.Require("pgbouncer"), "-q", settingsFile);
         var startInfo = new ProcessStartInfo(argv[0], argv.Skip(1))
         {
             UseShellExecute = false,

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using Cavra.Actors.Testing.Documents;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Testing.Processes;
 
@@ -29,7 +30,7 @@ public sealed class AlertmanagerServer : IAsyncDisposable
             .Replace("/etc/alertmanager/cavra-hook.secret", GetTempFilePath("secret"), StringComparison.Ordinal)
             .Replace("group_wait: 10s", "group_wait: 0s", StringComparison.Ordinal)
             .Replace("group_interval: 1m", "group_interval: 1s", StringComparison.Ordinal));
-        var program = File.Exists("/usr/bin/prometheus-alertmanager") ? "/usr/bin/prometheus-alertmanager" : "alertmanager";
+        var program = TestPrograms.Find("prometheus-alertmanager") ?? TestPrograms.Require("alertmanager");
         _process = Process.Start(new ProcessStartInfo(program,
         [
             "--config.file=" + GetTempFilePath("alertmanager.yml"), "--storage.path=" + GetTempFilePath("data"),

@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.Testing.Documents;
+using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Testing;
 
@@ -45,8 +46,7 @@ public sealed class NginxServer : IAsyncDisposable
               {{sample}}
             }
             """);
-        var program = File.Exists("/usr/sbin/nginx") ? "/usr/sbin/nginx" : "nginx";
-        _process = Process.Start(new ProcessStartInfo(program,
+        _process = Process.Start(new ProcessStartInfo(TestPrograms.Require("nginx"),
             ["-p", _folder, "-c", GetPath("nginx.conf"), "-e", "stderr"])
         { RedirectStandardError = true, UseShellExecute = false })!;
     }

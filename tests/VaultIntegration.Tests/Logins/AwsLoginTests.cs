@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Vault;
 using Cavra.Actors.VaultIntegration.Logins;
 
@@ -96,14 +97,14 @@ public sealed class AwsLoginTests(RealVaultFixture vault) : IClassFixture<RealVa
     [InlineData("another-secret", "SignatureDoesNotMatch")]
     public async Task AwsStandIn_RequestSignedByCurl_AcceptsOnlyCorrectSecret(string secret, string expected)
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/curl"), "curl is not installed.");
+        TestPrograms.Require("curl");
         string[] arguments =
         [
             "-q", "--silent", "--max-time", "60", "--noproxy", "*", "--aws-sigv4", $"aws:amz:{AwsStandIn.Region}:sts",
             "--user", $"{AwsStandIn.KeyId}:{secret}", "--header", $"X-Amz-Security-Token: {AwsStandIn.SessionToken}",
             "--data", "Action=GetCallerIdentity&Version=2011-06-15", _aws.Address + "/",
         ];
-        using var curl = Process.Start(new ProcessStartInfo("/usr/bin/curl", arguments) { RedirectStandardOutput = true, UseShellExecute = false })!;
+        using var curl = Process.Start(new ProcessStartInfo("curl", arguments) { RedirectStandardOutput = true, UseShellExecute = false })!;
 
         (await curl.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken)).ShouldContain(expected);
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Testing.Facts;
 using MySqlConnector;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
@@ -17,7 +18,8 @@ public sealed class MariaDbServer : IAsyncLifetime
     private Process? _process;
 
     /// <summary>Why MariaDB tests cannot run on this machine, or null if they can.</summary>
-    internal static string? SkipReason { get; } = File.Exists("/usr/sbin/mariadbd") ? null : "MariaDB is not installed: apt-get install mariadb-server";
+    internal static string? SkipReason { get; } =
+        TestPrograms.Find("mariadbd") is null ? "MariaDB is not installed: apt-get install mariadb-server" : null;
 
     /// <summary>The server program of MySQL 9 or later, or null if it is not installed.</summary>
     internal static string? MySqlProgram { get; } = Environment.GetEnvironmentVariable("CAVRA_TEST_MYSQLD") ?? FindInstalled("mysql");
@@ -49,7 +51,7 @@ public sealed class MariaDbServer : IAsyncLifetime
         string[] options = ["--no-defaults", $"--datadir={_folder}/data", $"--user={Environment.UserName}"];
         using var install = IsMySql
             ? StartProcess(Program!, [.. options, "--initialize-insecure"])
-            : StartProcess("/usr/bin/mariadb-install-db", [.. options, "--skip-test-db", "--auth-root-authentication-method=normal"]);
+            : StartProcess("mariadb-install-db", [.. options, "--skip-test-db", "--auth-root-authentication-method=normal"]);
         await install.WaitForExitAsync().WaitAsync(WaitTimeout);
         CreateCertificates();
         string[] serverOptions =
@@ -62,8 +64,8 @@ public sealed class MariaDbServer : IAsyncLifetime
             "--loose-mysqlx=OFF",
             $"--init-file={initFile}",
         ];
-        _process = StartProcess(IsMySql ? Program! : "/usr/sbin/mariadbd", [.. options, .. serverOptions]);
-        using var ping = StartProcess("/usr/bin/mariadb-admin", ["--no-defaults", $"--socket={SocketPath}", $"--user={User}", "--wait=60", "ping"]);
+        _process = StartProcess(IsMySql ? Program! : TestPrograms.Require("mariadbd"), [.. options, .. serverOptions]);
+        using var ping = StartProcess("mariadb-admin", ["--no-defaults", $"--socket={SocketPath}", $"--user={User}", "--wait=60", "ping"]);
         await ping.WaitForExitAsync().WaitAsync(WaitTimeout);
         if (ping.ExitCode != 0)
             throw new InvalidOperationException($"mariadbd does not answer: {await File.ReadAllTextAsync(Path.Combine(_folder, "log"))}");

@@ -1,6 +1,7 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
@@ -83,7 +84,7 @@ public sealed partial class PlaybookStepTests
     [SshHostsFact]
     public async Task Playbook_Rsync_UsesTheHostsKeysAndCopiesChangedFilesOfTheSameSize()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/rsync"), "rsync is not installed");
+        TestPrograms.RequireInUsr("/usr/bin/rsync");
         var web = hostFixture.CreatePlannedWebHosts()[0];
 
         foreach (var (version, expectedOutput) in new[] { ("1.0", "copied 1"), ("1.1", "copied 1"), ("1.1", "copied 0") })

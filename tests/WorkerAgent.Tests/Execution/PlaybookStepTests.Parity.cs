@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
 
@@ -97,7 +98,9 @@ public sealed partial class PlaybookStepTests
         var log = (await hostFixture.Hosts.RunCommandAsync("other", "cat " + remoteLog)).Output;
         if (isLogKnown && !NightlyRun.IsActive) return log;
 
-        var start = new ProcessStartInfo("/bin/sh", ["-c", "exec ansible-playbook -c local site.yml -e \"log=$0\" </dev/null 2>&1", localLog])
+        // Compare with the sandbox's Ansible. The PATH can have another version.
+        var ansible = TestPrograms.RequireInUsr("ansible-playbook");
+        var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$0\" -c local site.yml -e \"log=$1\" </dev/null 2>&1", ansible, localLog])
         {
             WorkingDirectory = folder,
             UseShellExecute = false,

@@ -8,6 +8,7 @@ using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
@@ -66,7 +67,7 @@ public sealed partial class SshCertificateStepTests(SandboxFixture sandbox, SshC
     [SshHostsFact]
     public async Task RunStep_ReadOnlyEnforced_RunsWithRestrictions()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/sqlite3"), "sqlite3 is not installed");
+        TestPrograms.RequireInUsr("sqlite3");
 
         var (result, output) = await RunStepAsync("open", ["sqlite3 missing.db 'select * from sqlite_master' 2>&1"],
             step => step with { Planned = step.Planned! with { EnforceReadOnly = true } });

@@ -1,4 +1,5 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
@@ -33,7 +34,7 @@ public sealed class SshKeyExchangeTests(SandboxFixture sandbox) : IClassFixture<
         result = await RunAsync(CreateStep("unknown-to-this-client", "true"));
         result.Detail!.ShouldContain("the worker's OpenSSH client does not support");
 
-        Assert.SkipUnless(File.Exists("/usr/bin/ansible-playbook"), "Ansible is not installed");
+        TestPrograms.RequireInUsr("ansible-playbook");
         var folder = sandbox.CreateWorkFolder();
         Directory.CreateDirectory(folder);
         await File.WriteAllTextAsync(

@@ -1,4 +1,5 @@
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.WorkerAgent.Tests.HostChanges;
@@ -33,7 +34,9 @@ public sealed class ChangeHostsFixture : IAsyncDisposable
 
     internal Task<SshHostFixture> GetHostsAsync()
     {
-        Assert.SkipUnless("busybox setfacl setfattr".Split().All(name => File.Exists("/bin/" + name)), "needs busybox, acl and attr");
+        TestPrograms.RequireInUsr("busybox");
+        TestPrograms.RequireInUsr("setfacl");
+        TestPrograms.RequireInUsr("setfattr");
         return _hosts.Value;
     }
 

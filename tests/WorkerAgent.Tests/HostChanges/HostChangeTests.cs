@@ -1,4 +1,5 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Tests.Execution;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
@@ -241,7 +242,7 @@ public sealed class HostChangeTests(SandboxFixture sandbox, ChangeHostsFixture f
     [SshHostsFact]
     public async Task Rollback_ListedFilesOfCommandAndPlaybook_AreRestored()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/ansible-playbook"), "needs Ansible");
+        TestPrograms.RequireInUsr("ansible-playbook");
         var step = FormatStep("gzip @/a", "files: [@/a, @/a.gz]");
         await using var rig = await StartAsync(step);
         var start = await TreeSnapshot.TakeAsync(rig);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
@@ -20,8 +21,9 @@ public sealed class LiveHost : IAsyncDisposable
     /// <summary>Resets the host's files and services.</summary>
     internal async Task<HostChangeRig> CreateRigAsync(SandboxFixture sandbox)
     {
-        string[] needed = ["/usr/sbin/nginx", "/usr/bin/dbus-daemon"];
-        Assert.SkipUnless(HostSystemd.IsAvailable && needed.All(Path.Exists), "needs nginx, systemd, D-Bus and control groups");
+        Assert.SkipUnless(HostSystemd.IsAvailable, "needs systemd and control groups");
+        TestPrograms.RequireInUsr("/usr/sbin/nginx");
+        TestPrograms.RequireInUsr("/usr/bin/dbus-daemon");
         if (_hosts is null)
             await StartAsync();
         await RunAsync("/live reset");

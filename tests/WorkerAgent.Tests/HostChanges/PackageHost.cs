@@ -1,4 +1,5 @@
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
@@ -14,7 +15,8 @@ public sealed class PackageHost : IAsyncDisposable
     /// <summary>Leaves <c>thumbs</c> 1.0 and its dependency <c>libthumb</c> 1.1 installed, and then runs the script.</summary>
     internal async Task<HostChangeRig> CreateRigAsync(SandboxFixture sandbox, string script = "")
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/apt-get") && File.Exists("/usr/bin/mawk"), "needs apt and mawk");
+        TestPrograms.RequireInUsr("apt-get");
+        TestPrograms.RequireInUsr("mawk");
         if (_hosts is null)
         {
             _hosts = await SshHostFixture.StartAsync(new SshHostOptions(Name) { Sudoers = Sudoers });

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Tests.Channel;
@@ -56,7 +57,7 @@ public sealed class ReadOnlyPathTests(SandboxFixture sandbox) : IClassFixture<Sa
     [Fact]
     public async Task ReadOnlyStep_SqliteWalDatabase_IsReadableWithoutOtherWrites()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/sqlite3"), "sqlite3 is not installed");
+        TestPrograms.RequireInUsr("sqlite3");
         var (database, logs) = ($"{_folder}/a.db", Directory.CreateDirectory($"{_folder}/logs").FullName);
         var create = CreateStep($"sqlite3 {database} 'pragma journal_mode=wal; create table t (n); insert into t values (42)'", _folder);
         await ValidateAndRunStepAsync(create with { EnforceReadOnly = false });

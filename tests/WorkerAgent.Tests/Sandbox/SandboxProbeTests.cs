@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.WorkerAgent.Hosting;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
@@ -184,7 +185,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
         try
         {
             LibC.ChangeOwner(folder, user, user).ShouldBe(0);
-            var startInfo = new ProcessStartInfo("/usr/bin/setpriv") { RedirectStandardOutput = true, UseShellExecute = false };
+            var startInfo = new ProcessStartInfo(TestPrograms.Require("setpriv")) { RedirectStandardOutput = true, UseShellExecute = false };
             string[] arguments =
             [
                 "--reuid",

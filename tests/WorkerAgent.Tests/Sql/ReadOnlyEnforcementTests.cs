@@ -4,6 +4,7 @@ using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -84,7 +85,7 @@ public sealed class ReadOnlyEnforcementTests(SqlStepFixture sql)
     [InlineData("statement", "sql", "ADDRESS 'QUERY'")]
     public async Task ReadOnlyStep_ThroughPgBouncer_RunsOnlyInTransaction(string poolMode, string? connector, string command)
     {
-        Assert.SkipUnless(File.Exists("/usr/sbin/pgbouncer"), "PgBouncer is not installed");
+        TestPrograms.Require("pgbouncer");
         await sql.ExecuteScalarAsync(CreateView);
         using var bouncer = await PgBouncerProcess.StartAsync(sql.OwnerConnectionString, poolMode);
         using var proxy = new UnixSocketTcpProxy(bouncer.SocketPath);
@@ -104,7 +105,9 @@ public sealed class ReadOnlyEnforcementTests(SqlStepFixture sql)
     [SshHostsFact]
     public async Task ReadOnlyStep_ClientOnSshHost_CannotWrite()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/sqlite3") && File.Exists("/usr/sbin/pgbouncer"), "sqlite3 or PgBouncer is not installed");
+        TestPrograms.RequireInUsr("sqlite3");
+        TestPrograms.Require("pgbouncer");
+        var psql = TestPrograms.RequireInUsr("psql");
         await sql.ExecuteScalarAsync(CreateView);
         await using var hosts = await SshHostFixture.StartAsync(1);
         var (host, key, owner) =
@@ -117,7 +120,8 @@ public sealed class ReadOnlyEnforcementTests(SqlStepFixture sql)
             HostStepFactory.CreateSshStep([HostStepFactory.CreatePlannedHost(host)], [.. argv], sql.Sandbox.CreateWorkFolder(), key);
 
         await AssertWriteIsRejectedAsync(
-            query => CreateHostStep("/usr/bin/psql", "-XAt", "-h", "/var/backups", "-U", owner.Username!, "-d", owner.Database!, "-c", query), "read-only transaction");
+            query => CreateHostStep(psql, "-XAt", "-h", "/var/backups", "-U", owner.Username!, "-d", owner.Database!, "-c", query),
+            "read-only transaction");
         (await RunStepAsync(CreateHostStep("sqlite3", "new.db", "select * from sqlite_master"), enforceReadOnly: true)).Outcome.ShouldBe(StepOutcome.Failed);
         File.Exists($"{host.Root}/home/deploy/new.db").ShouldBeFalse();
         (await RunStepAsync(CreateHostStep("sqlite3", "new.db", "select * from sqlite_master"), enforceReadOnly: false)).Outcome.ShouldBe(StepOutcome.Succeeded);

@@ -1,5 +1,6 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.WorkerAgent.Tests.Execution;
 
@@ -87,7 +88,7 @@ public sealed class SqlDifferentialTests(SqlStepFixture sql, ITestOutputHelper o
 
     private async Task<DifferentialDatabase> CreateDatabaseAsync(string client)
     {
-        Assert.SkipUnless(File.Exists($"/usr/bin/{client}"), $"{client} is not installed");
+        TestPrograms.RequireInUsr(client);
         Assert.SkipWhen(client == "mariadb" && MariaDbServer.SkipReason is not null, "the MariaDB server is not installed");
         DifferentialDatabase database = client switch
         {
