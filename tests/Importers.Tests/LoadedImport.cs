@@ -38,6 +38,6 @@ internal sealed partial record LoadedImport(Runbook Runbook, string Text, IReadO
 
     private static string FormatMissingPart(MissingPart part) => $"{part.Line}: {part.Description}";
 
-    [GeneratedRegex(@"^ *open_points:\n( *- .*\n)+", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^ *open_points:\n( *- .*\n)+", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex OpenPointsRegex();
 }

@@ -30,8 +30,10 @@ internal static class MessageAssertions
     private static bool IsMatch(string? message, string? pattern)
     {
         if (string.IsNullOrEmpty(message) || string.IsNullOrEmpty(pattern)) return message == pattern;
-        var expression = string.Join(".*", pattern.Split(" ... ").Select(ToWholeWords));
-        return Regex.IsMatch(message, expression, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant, TimeSpan.FromSeconds(10));
+        // Each part takes its first place in the line and keeps it, so a long line needs linear time and no timeout.
+        var expression = "^" + string.Concat(pattern.Split(" ... ").Select(part => $"(?>.*?{ToWholeWords(part)})"));
+        const RegexOptions Options = RegexOptions.Multiline | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant;
+        return Regex.IsMatch(message, expression, Options, Regex.InfiniteMatchTimeout);
     }
 
     private static string ToWholeWords(string part)

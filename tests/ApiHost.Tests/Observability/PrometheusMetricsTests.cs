@@ -94,7 +94,7 @@ public sealed class PrometheusMetricsTests(ApiFixture fixture)
         var lines = System.Text.Encoding.UTF8.GetString(registry.RenderPrometheusText()).Split('\n');
 
         lines.ShouldContain("sound 7");
-        lines.ShouldContain(l => Regex.IsMatch(l, "^metrics_unread_total [1-9]", RegexOptions.None, TimeSpan.FromSeconds(1)));
+        lines.ShouldContain(l => Regex.IsMatch(l, "^metrics_unread_total [1-9]", RegexOptions.None, Regex.InfiniteMatchTimeout));
 
         static int ThrowDisposed() => throw new ObjectDisposedException("silo");
     }

@@ -37,6 +37,6 @@ public sealed partial class InstallationErrorCodeTests
         codes.Where(code => !page.Contains($"`{code}`", StringComparison.Ordinal)).ShouldBeEmpty();
     }
 
-    [GeneratedRegex("""(WithCode\(\s*|Code = )"(?<code>\w+)""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""(WithCode\(\s*|Code = )"(?<code>\w+)""", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex CodeRegex();
 }

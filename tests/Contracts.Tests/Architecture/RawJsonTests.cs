@@ -15,6 +15,6 @@ public sealed partial class RawJsonTests
         files.Count.ShouldBeInRange(1, 15, string.Join('\n', files));
     }
 
-    [GeneratedRegex(@"\b(Json(Element|Node|Object|Array|Document|Property|ValueKind)|Utf8Json(Reader|Writer))\b", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\b(Json(Element|Node|Object|Array|Document|Property|ValueKind)|Utf8Json(Reader|Writer))\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex RawJsonRegex();
 }

@@ -90,6 +90,6 @@ public sealed partial class RunbookUseEquivalenceTests
 
     private static string ToJsonString(string text) => System.Text.Json.JsonSerializer.Serialize(text);
 
-    [GeneratedRegex("use1_", RegexOptions.None, 1000)]
+    [GeneratedRegex("use1_", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex UsePrefixRegex();
 }

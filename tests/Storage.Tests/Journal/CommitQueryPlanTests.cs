@@ -33,6 +33,6 @@ public sealed partial class CommitQueryPlanTests
         scans.ShouldAllBe(scan => scan.Contains("Index Cond: \"(session_id = ") || scan.Contains("Index Cond: \"((session_id = "), plan);
     }
 
-    [GeneratedRegex("^\"(Seq|Index|Index Only|Bitmap Index) Scan\"", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("^\"(Seq|Index|Index Only|Bitmap Index) Scan\"", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex CreateScanNodeRegex();
 }

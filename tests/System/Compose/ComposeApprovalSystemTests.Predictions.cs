@@ -54,7 +54,7 @@ public sealed partial class ComposeApprovalSystemTests
         }
     }
 
-    [GeneratedRegex(@" (?<action>create|recreate|scale|remove|start|restart|stop)  (?<service>\S+): ", RegexOptions.None, 1000)]
+    [GeneratedRegex(@" (?<action>create|recreate|scale|remove|start|restart|stop)  (?<service>\S+): ", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex EntryRegex();
 
     private static string? NameChange(string[][] before, string[][] after)
