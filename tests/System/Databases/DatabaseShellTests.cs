@@ -90,7 +90,8 @@ public sealed class DatabaseShellTests(DatabaseInstallationFixture fixture)
         protected override Task<string> ReadAndResetAsync() => database.AdministerAsync($"""
             SELECT name, balance FROM accounts ORDER BY id;
             SELECT a.name, total, status FROM orders o LEFT JOIN accounts a ON a.id = account_id ORDER BY 1, 2, 3;
-            SELECT * FROM audit ORDER BY 1, 2;
+            SELECT note, CASE WHEN note = 'created' THEN 0 ELSE amount END, a.name
+            FROM audit LEFT JOIN accounts a ON note = 'created' AND a.id = amount ORDER BY 1, 2, 3;
             TRUNCATE accounts {_restart}; TRUNCATE orders {_restart}; TRUNCATE audit;
             INSERT INTO accounts (name, balance) VALUES ('ann', 100), ('bob', 50), ('cy', 0);
             INSERT INTO orders (account_id, total, status) VALUES (1, 30, 'new'), (2, 20, 'paid'), (2, 5, 'new')
