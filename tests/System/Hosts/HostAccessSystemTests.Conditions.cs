@@ -63,8 +63,6 @@ public sealed partial class HostAccessSystemTests
         var seen = await gate.RunAsync("cat /tmp/seen; rm /tmp/seen");
         seen.ShouldStartWith("root 1");
         seen.ShouldNotContain(LockoutHost.Password);
-        await new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(200))
-            .UntilAsync(async () => await gate.RunAsync("find /dev/shm /run /tmp /home -name 'cavra-sudo.*'") == "");
         (await Site.RunCliAsync("host", "test", "gate")).ShouldMention("sudo: yes ... password");
     });
 
@@ -154,6 +152,7 @@ public sealed partial class HostAccessSystemTests
         {
             await ApplyConditionAsync("prepare\n" + string.Join('\n', Enumerable.Reverse(conditions.Split(' '))));
             await test();
+            await JobPoller.UntilAsync(async () => await gate.RunAsync("find /dev/shm /run /tmp /home -name 'cavra-sudo.*'") == "");
         }
         finally
         {
