@@ -29,7 +29,7 @@ SCRIPT
     # The nightly run also tries these login shells.
     [[ ${CAVRA_NIGHTLY:-} != 1 ]] || apt-get download -qq fish fish-common libpcre2-32-0 tcsh
     for package in *.deb; do dpkg -x "$package" .; done
-    [[ ! -d lib ]] || cp -a lib usr/
+    for folder in bin lib; do [[ ! -d $folder ]] || cp -a "$folder" usr/; done
     for name in ip{,6}tables{,-save,-restore}; do ln -s xtables-nft-multi "usr/sbin/$name"; done
     cp -a etc/ufw /etc/protocols ../../etc/
     cp usr/share/ufw/iptables/*.rules usr/share/ufw/ufw.conf ../../etc/ufw/
