@@ -1,6 +1,6 @@
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
-using Cavra.Actors.Application.ReversibleChanges;
+using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Domain.Workers;

@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.Tests.Uses;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Runbooks.Tests;
@@ -50,6 +51,7 @@ public sealed class StepFieldDefinitionsTests
         ["rollout"] = "rollout: {at_once: 2, stop_after: 10%, canary: 1}, hosts: [web-1]",
         ["cluster"] = "cluster: eu",
         ["namespace"] = "namespace: shop, cluster: eu",
+        ["target"] = "target: vendor/billing",
         ["lock"] = "lock: false",
         ["sql"] = "sql: SELECT 1, database: shop",
         ["database"] = "sql: SELECT 1, database: shop",
@@ -138,7 +140,7 @@ public sealed class StepFieldDefinitionsTests
             RunbookDigest = "",
             Profile = EnvironmentProfile.DevFlex,
             Policy = PolicyData.Default,
-            Hosts = SampleInventory.ForEnvironment(TargetEnvironment.Dev),
+            Inventory = TargetInventory.From(SampleInventory.ForEnvironment(TargetEnvironment.Dev)),
         });
         compiled.Problems.ShouldBeEmpty();
         return compiled.Plan!;

@@ -36,12 +36,16 @@ internal sealed partial class ApiServer : IAsyncDisposable
     /// <summary>Starts a server and returns when it is ready.</summary>
     /// <param name="settings">The settings that were read from <paramref name="configuration"/>.</param>
     /// <param name="clock">Replaces the system clock in tests.</param>
-    public static async Task<ApiServer> StartAsync(ApiSettings settings, IConfiguration configuration, TimeProvider? clock = null)
+    /// <param name="addServices">Adds services that another assembly defines, such as the inventory of a kind of target.</param>
+    public static async Task<ApiServer> StartAsync(
+        ApiSettings settings, IConfiguration configuration, TimeProvider? clock = null, Action<IServiceCollection>? addServices = null)
     {
         var server = new ApiServer(new ServerHost(settings, configuration, clock), settings);
         try
         {
-            server._devFile = settings.Role == ClusterRole.Worker ? await StartWorkerRoleAsync(server._host, settings) : await server.StartApiAsync();
+            server._devFile = settings.Role == ClusterRole.Worker
+                ? await StartWorkerRoleAsync(server._host, settings)
+                : await server.StartApiAsync(addServices);
             return server;
         }
         catch
@@ -80,7 +84,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
         }
     }
 
-    private async Task<DevFile> StartApiAsync()
+    private async Task<DevFile> StartApiAsync(Action<IServiceCollection>? addServices)
     {
         var (host, settings) = (_host, Settings);
         var issuer = _issuer = settings.IsDevelopment ? DevelopmentTokenIssuer.LoadOrCreate(settings.Data) : null;
@@ -101,6 +105,7 @@ internal sealed partial class ApiServer : IAsyncDisposable
             builder.WebHost.ConfigureKestrel(kestrel => settings.Tls!.Listen(kestrel, apiCertificateFiles));
         }
 
+        addServices?.Invoke(builder.Services);
         ApiStartup.ConfigurePipeline(host.Build(builder), settings);
         if (authorities is not null) await authorities.LoadOrCreateAsync(host.Storage.Secrets.Values, TimeProvider.System);
         if (settings.HasBuiltInAccounts) await host.Services.StartBuiltInAccountsAsync();

@@ -1,7 +1,7 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.OpenApi;
-using Cavra.Actors.Application.ReversibleChanges;
+using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;

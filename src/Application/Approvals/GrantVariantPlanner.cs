@@ -4,6 +4,7 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Registries;

@@ -7,6 +7,7 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;

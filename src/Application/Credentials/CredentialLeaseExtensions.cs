@@ -1,7 +1,8 @@
 using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Application.Databases;
 using Cavra.Actors.Application.Hosts;
-using Cavra.Actors.Application.ReversibleChanges;
+using Cavra.Actors.Application.Previews;
+using Cavra.Actors.Application.Undo;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Application.Credentials;

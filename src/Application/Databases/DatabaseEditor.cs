@@ -21,7 +21,7 @@ public sealed class DatabaseEditor(
     TimeProvider time,
     IClusterFormat format,
     TargetProposer proposer)
-    : TargetEditor<InventoryDatabase>(DatabaseFieldDefinitions.Kind, "database", Messages, store, directory, credentials, time, format, proposer)
+    : TargetEditor<InventoryDatabase>(DatabaseFieldDefinitions.Schema, "database", Messages, store, directory, credentials, time, format, proposer)
 {
     /// <summary>A server of an earlier release would run SQL as a shell command, and would pass a database's credentials to steps.</summary>
     public static readonly Refusal UpgradeRefusal = Refusal.Create(

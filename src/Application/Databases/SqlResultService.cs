@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Application.Registries;
-using Cavra.Actors.Application.ReversibleChanges;
+using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Databases;

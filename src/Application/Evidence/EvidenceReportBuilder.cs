@@ -1,8 +1,8 @@
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Registries;
-using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Evidence.Bundles;

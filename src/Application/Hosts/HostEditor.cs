@@ -21,7 +21,7 @@ public sealed class HostEditor(
     TimeProvider time,
     IClusterFormat format,
     TargetProposer proposer)
-    : TargetEditor<InventoryHost>(HostFieldDefinitions.Kind, "host", Messages, store, directory, credentials, time, format, proposer)
+    : TargetEditor<InventoryHost>(HostFieldDefinitions.Schema, "host", Messages, store, directory, credentials, time, format, proposer)
 {
     private const int MaxReportedProblems = 20;
 
@@ -82,7 +82,7 @@ public sealed class HostEditor(
     protected override string DescribeChange(string summary, InventoryHost? before, InventoryHost after) =>
         base.DescribeChange(AppendKeyFingerprints(before, after, summary), before, after);
 
-    protected override string DescribeRemoval(InventoryHost target) => TargetAuditFormatter.FormatChange(Kind, target.Address, target, null);
+    protected override string DescribeRemoval(InventoryHost target) => TargetAuditFormatter.FormatChange(Schema, target.Address, target, null);
 
     private static HostImportPlan WithoutHeldHosts(HostImportPlan plan, HashSet<string> held) => plan with
     {

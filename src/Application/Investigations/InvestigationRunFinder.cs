@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.Application.Evidence;
-using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Queries;

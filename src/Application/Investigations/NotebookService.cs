@@ -109,6 +109,7 @@ public sealed class NotebookService(
         command = command with
         {
             IsGuarded = command.IsGuarded || block.IsGuarded,
+            Target = command.Target ?? block.Target,
             Block = new(blockId, block.Shell, history.CreateTerminal(GetScope(id), usable) with { Suppliers = suppliers })
             {
                 Template = template == command.Text ? null : template,

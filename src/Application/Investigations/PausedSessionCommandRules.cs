@@ -1,6 +1,7 @@
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Investigations;
@@ -20,19 +21,25 @@ public static class PausedSessionCommandRules
         return [.. steps.SelectMany(s => s.Hosts).Select(h => h.Host).Distinct()];
     }
 
-    /// <summary>Lists the Kubernetes clusters of the run's steps, starting with the cluster of the current step.</summary>
-    public static ImmutableArray<string> ListClusters(SessionView session) =>
+    /// <summary>Lists the targets of the run's steps apart from hosts, starting with that of the current step.</summary>
+    public static ImmutableArray<TargetReference> ListNamedTargets(SessionView session) =>
     [
         .. session.Steps.Where(s => !s.Fields.IsDefault).OrderBy(s => s.StepNumber != session.CurrentStep)
-            .SelectMany(s => s.Fields).Where(f => f.Name == "cluster").Select(f => f.Value).Distinct(),
+            .SelectMany(s => s.Fields).Select(TargetReference.FromDisplayedField).OfType<TargetReference>().Distinct(),
     ];
 
     /// <summary>
-    /// Refuses a command that targets other hosts or clusters. A command that names neither defaults to the run's hosts or, if there are none,
-    /// to its first cluster.
+    /// Refuses a command that has other targets than the run, apart from databases. A command without any defaults to the run's
+    /// hosts or, if there are none, to its first cluster.
     /// </summary>
-    public static EditResult<AdHocCommand> RestrictToTargets(AdHocCommand command, ImmutableArray<string> hosts, ImmutableArray<string> clusters)
+    public static EditResult<AdHocCommand> RestrictToTargets(
+        AdHocCommand command, ImmutableArray<string> hosts, ImmutableArray<TargetReference> targets)
     {
+        var named = command.GetAllCommands().Select(c => TargetReference.Parse(c.Target)).OfType<TargetReference>();
+        if (named.Except(targets).FirstOrDefault() is { } other)
+            return EditResult<AdHocCommand>.ForInvalidField(TargetReference.Field, $"{other} is not one of the run's targets");
+
+        ImmutableArray<string> clusters = [.. targets.Where(target => target.Kind == TargetKindNames.Cluster).Select(target => target.Name)];
         if (command.GetAllCommands().Select(c => c.Cluster).OfType<string>().FirstOrDefault(name => !clusters.Contains(name)) is { } cluster)
         {
             return EditResult<AdHocCommand>.ForInvalidField(
@@ -46,9 +53,7 @@ public static class PausedSessionCommandRules
             return EditResult<AdHocCommand>.ForInvalidField("hosts", $"{disallowedHost} is not one of the run's hosts; allowed hosts: {allowed}");
         }
 
-        AdHocCommand ApplyDefaultHosts(AdHocCommand item) => item is { Hosts.IsEmpty: true, Cluster: null, Database: null }
-            ? item with { Hosts = hosts }
-            : item;
+        AdHocCommand ApplyDefaultHosts(AdHocCommand item) => item.HasTargets ? item : item with { Hosts = hosts };
         var onHosts = ApplyDefaultHosts(command) with { Then = [.. command.Then.Select(ApplyDefaultHosts)] };
         return new(onHosts.WithDefaultCluster(clusters.FirstOrDefault()));
     }

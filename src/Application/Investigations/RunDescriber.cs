@@ -1,6 +1,6 @@
-using Cavra.Actors.Access;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Application.Investigations;
 
@@ -69,6 +69,6 @@ internal static class RunDescriber
         var text = string.Join(", ", targets.Names);
         if (targets.Count > targets.Names.Length)
             text += $" and {targets.Count - targets.Names.Length} more";
-        return targets.Kind == AccessTarget.HostKind ? text : $"{targets.Kind} {text}";
+        return targets.Kind == TargetKindNames.Host ? text : $"{targets.Kind} {text}";
     }
 }

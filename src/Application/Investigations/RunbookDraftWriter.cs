@@ -9,6 +9,7 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Notebooks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Investigations;
@@ -53,7 +54,7 @@ public sealed class RunbookDraftWriter(
         timeline.AddRange(commentPage.Items.Where(c => c.Text is not null).Select(c => (c.CreatedAt, (object)new DraftComment(c.Author, c.Text!))));
         var title = investigation.Reason ?? investigation.TicketId;
         var targets = timeline.Select(entry => entry.What).OfType<DraftCommand>()
-            .Select(c => $"{string.Join(' ', c.Hosts)} {c.Database} {c.Cluster}");
+            .Select(c => $"{string.Join(' ', c.Hosts)} {c.Database} {c.Cluster} {c.Target}");
         var id = proposals.RestrictId(await maps.GetMapAsync(tenant), actor, RunbookDraftGenerator.CreateRunbookId(title), string.Join(' ', targets));
         return RunbookDraftGenerator.GenerateMarkdown(new(
             id, title,
@@ -142,6 +143,7 @@ public sealed class RunbookDraftWriter(
             Shell = isCommand ? step.Shell : null,
             Timeout = GetInput("timeout"),
             Cluster = GetInput("cluster"),
+            Target = isCommand ? GetInput(TargetReference.Field) : null,
             Database = isCommand ? GetInput("database") : null,
             MaxRows = isCommand ? inputs.GetValueOrDefault("max_rows") : null,
             Namespace = GetInput("namespace") ?? GetInput("default_namespace"),

@@ -1,6 +1,6 @@
 using Cavra.Actors.Application.Notifications;
-using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;

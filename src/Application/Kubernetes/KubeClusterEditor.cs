@@ -19,7 +19,7 @@ public sealed class KubeClusterEditor(
     TimeProvider time,
     IClusterFormat format,
     TargetProposer proposer)
-    : TargetEditor<KubernetesCluster>(KubeClusterFieldDefinitions.Kind, "kube_cluster", Messages, store, directory, credentials, time, format, proposer)
+    : TargetEditor<KubernetesCluster>(KubeClusterFieldDefinitions.Schema, "kube_cluster", Messages, store, directory, credentials, time, format, proposer)
 {
     private static readonly RegistryMessages Messages = new(
         "a cluster", "Cluster", KubernetesCluster.MaxClustersPerTenant,
@@ -35,7 +35,7 @@ public sealed class KubeClusterEditor(
             : null;
 
     protected override string DescribeChange(string summary, KubernetesCluster? before, KubernetesCluster after) =>
-        string.Join("; ", [summary, DescribeSettings(after), .. TargetAuditFormatter.ListAuditedValues(Kind, before, after)]);
+        string.Join("; ", [summary, DescribeSettings(after), .. TargetAuditFormatter.ListAuditedValues(Schema, before, after)]);
 
     protected override string DescribeRemoval(KubernetesCluster target) => DescribeSettings(target);
 

@@ -15,7 +15,7 @@ internal static class TargetAuditFormatter
     /// <param name="summary">What happened to the target.</param>
     /// <param name="before">The previous version; null for a new target.</param>
     /// <param name="after">The new version; null for a removed target.</param>
-    public static string FormatChange<T>(TargetKind<T> kind, string summary, T? before, T? after)
+    public static string FormatChange<T>(TargetSchema<T> kind, string summary, T? before, T? after)
         where T : class, IInventoryTarget, IRegistryItem<T>
     {
         var parts = new List<string> { summary };
@@ -34,7 +34,7 @@ internal static class TargetAuditFormatter
     }
 
     /// <summary>Formats the old and new value of each audited field that changed. A new target is compared with the defaults.</summary>
-    public static IEnumerable<string> ListAuditedValues<T>(TargetKind<T> kind, T? before, T after)
+    public static IEnumerable<string> ListAuditedValues<T>(TargetSchema<T> kind, T? before, T after)
         where T : class, IInventoryTarget, IRegistryItem<T>
     {
         before ??= kind.CreateDefault(after.Name);

@@ -15,7 +15,7 @@ namespace Cavra.Actors.Application.Targets;
 /// <summary>Adds, replaces and removes the targets of one kind. It checks their credentials and format levels, and audits each change.</summary>
 /// <param name="auditPrefix">The start of the audit actions, such as <c>host</c> in <c>host.put</c>.</param>
 public abstract class TargetEditor<T>(
-    TargetKind<T> kind,
+    TargetSchema<T> schema,
     string auditPrefix,
     RegistryMessages messages,
     IRegistryStore<T> store,
@@ -23,34 +23,37 @@ public abstract class TargetEditor<T>(
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     TimeProvider time,
     IClusterFormat format,
-    TargetProposer proposer) : RegistryEditor<T>(store, directory, time, messages)
+    TargetProposer proposer) : RegistryEditor<T>(store, directory, time, messages), ITargetProposalEditor
     where T : class, IInventoryTarget, IRegistryItem<T>
 {
-    public TargetKind<T> Kind => kind;
+    public TargetSchema<T> Schema => schema;
+
+    /// <inheritdoc/>
+    public string Kind => schema.CreateDefault("").Kind;
 
     /// <summary>The highest format level that every server and worker supports.</summary>
     protected int SharedFormatLevel => format.Level;
 
     /// <summary>Adds a target or replaces its settings. The values that only the server sets are kept.</summary>
-    /// <param name="target">The target, already validated by <see cref="TargetKind{T}.Validate"/>.</param>
+    /// <param name="target">The target, already validated by <see cref="TargetSchema{T}.Validate"/>.</param>
     public Task<EditResult<T>> PutAsync(T target, ChangeAuthor author) => PutItemAsync(
         target.Name,
         author,
         auditPrefix + ".put",
         (before, inventory) => BuildReplacement(before, target, inventory),
-        (before, after) => DescribeChange(before is null ? "added" : string.Join(", ", kind.ListChangedFields(before, after)), before, after));
+        (before, after) => DescribeChange(before is null ? "added" : string.Join(", ", schema.ListChangedFields(before, after)), before, after));
 
     public Task<EditResult<T>> RemoveAsync(string name, ChangeAuthor author) =>
         RemoveItemAsync(name, author, auditPrefix + ".remove", DescribeRemoval, (target, inventory) =>
             ValidateRemoval(target, inventory) is { } refusal ? new(null, refusal) : null);
 
-    /// <summary>Saves the targets of a proposal that a second admin accepts, unless one of them has changed since.</summary>
+    /// <inheritdoc/>
     public async Task<Refusal?> ApplyProposalAsync(TargetProposal proposal, ChangeAuthor author) =>
         (await ApplyChangeAsync(author, inventory => BuildProposedChange(proposal, inventory, author), isReviewed: true)).Refusal;
 
     /// <summary>Returns those of the targets that would widen access.</summary>
     protected Task<ImmutableArray<ProposedTarget>> FindWideningAsync(Registry<T> inventory, ImmutableArray<T> saved) =>
-        proposer.FindWideningAsync(kind, inventory, saved);
+        proposer.FindWideningAsync(schema, inventory, saved);
 
     /// <inheritdoc/>
     protected override async Task<(RegistryChange<T>? Remaining, Refusal Refusal)?> HoldForReviewAsync(
@@ -58,7 +61,7 @@ public abstract class TargetEditor<T>(
     {
         var widening = await FindWideningAsync(registry, change.Saved);
         if (widening.IsEmpty) return null;
-        var refusal = await proposer.ProposeAsync(author, AccessTarget.FromInventory(change.Saved[0]).Kind, widening);
+        var refusal = await proposer.ProposeAsync(author, Kind, widening);
         var held = widening.Select(target => target.Name).ToHashSet(StringComparer.Ordinal);
         var remaining = change with
         {
@@ -76,15 +79,15 @@ public abstract class TargetEditor<T>(
 
     /// <summary>Returns the audit detail of a change.</summary>
     /// <param name="summary"><c>added</c>, or the names of the changed fields.</param>
-    protected virtual string DescribeChange(string summary, T? before, T after) => TargetAuditFormatter.FormatChange(kind, summary, before, after);
+    protected virtual string DescribeChange(string summary, T? before, T after) => TargetAuditFormatter.FormatChange(schema, summary, before, after);
 
     /// <summary>Returns the audit detail of a removal.</summary>
-    protected virtual string DescribeRemoval(T target) => TargetAuditFormatter.FormatChange(kind, "removed", target, null);
+    protected virtual string DescribeRemoval(T target) => TargetAuditFormatter.FormatChange(schema, "removed", target, null);
 
     protected override Task RefreshReferencedItemsAsync() => credentials.RefreshAsync(CancellationToken.None);
 
     protected Refusal? ValidateFormatLevel(T target) =>
-        kind.Fields.FirstOrDefault(f => f.MinFormatLevel > SharedFormatLevel && f.IsSet(target)) is { } field
+        schema.Fields.FirstOrDefault(f => f.MinFormatLevel > SharedFormatLevel && f.IsSet(target)) is { } field
             ? Refusal.Create(
                 ApiError.ClusterUpgrading,
                 $"The {field.Name} setting is unavailable until all servers and workers are upgraded. Some still run an earlier release.")
@@ -92,7 +95,7 @@ public abstract class TargetEditor<T>(
 
     protected Refusal? ValidateCredentials(T target, TenantId tenant)
     {
-        foreach (var id in kind.ListCredentialIds(target))
+        foreach (var id in schema.ListCredentialIds(target))
         {
             if (!credentials.GetItems(tenant).TryGetValue(id, out var values))
                 return Refusal.Create(ApiError.UnknownCredential, $"Credential {id} was not found.");
@@ -128,9 +131,9 @@ public abstract class TargetEditor<T>(
 
     private EditResult<T> BuildReplacement(T? before, T target, Registry<T> inventory)
     {
-        var next = before is null ? target : kind.KeepReadOnlyValues(before, target);
+        var next = before is null ? target : schema.KeepReadOnlyValues(before, target);
         if ((ValidateFormatLevel(next) ?? ValidateSave(next, inventory) ?? ValidateCredentials(next, inventory.Tenant)) is { } refusal)
             return new(null, refusal);
-        return new(before is not null && kind.ListChangedFields(before, next).IsEmpty ? before : next);
+        return new(before is not null && schema.ListChangedFields(before, next).IsEmpty ? before : next);
     }
 }

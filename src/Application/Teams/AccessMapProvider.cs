@@ -1,25 +1,16 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.Access;
-using Cavra.Actors.Databases;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Teams;
-using Cavra.Actors.Registries;
 using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Application.Teams;
 
 /// <summary>Provides each tenant's <see cref="AccessMap"/> for its active policy and inventory.</summary>
-public sealed class AccessMapProvider(
-    PolicyDataProvider policy,
-    IRegistryDirectory<InventoryHost> hosts,
-    IRegistryDirectory<KubernetesCluster> clusters,
-    IRegistryDirectory<InventoryDatabase> databases,
-    IAccessStore store)
+public sealed class AccessMapProvider(PolicyDataProvider policy, InventoryDirectory inventory, IAccessStore store)
 {
-    private readonly ConcurrentDictionary<TenantId, ((string, long, long, long) Version, AccessMap Map)> _maps = new();
+    private readonly ConcurrentDictionary<TenantId, ((string, long) Version, AccessMap Map)> _maps = new();
 
     public bool HasEntries(TenantId tenant) => !policy.GetForTenant(tenant).AccessRules.IsEmpty;
 
@@ -27,7 +18,7 @@ public sealed class AccessMapProvider(
     {
         var active = policy.GetForTenant(tenant);
         if (active.AccessRules.IsEmpty) return AccessMap.Open;
-        var version = (active.Revision, hosts.Version, clusters.Version, databases.Version);
+        var version = (active.Revision, inventory.Version);
         if (_maps.TryGetValue(tenant, out var cached) && cached.Version == version) return cached.Map;
         var map = await BuildMapAsync(tenant, active);
         _maps[tenant] = (version, map);
@@ -54,11 +45,7 @@ public sealed class AccessMapProvider(
     }
 
     /// <summary>Lists the inventory, without deleted targets.</summary>
-    public IEnumerable<AccessTarget> ListTargets(TenantId tenant) => hosts.GetItems(tenant).Values
-        .Concat<IInventoryTarget>(clusters.GetItems(tenant).Values)
-        .Concat(databases.GetItems(tenant).Values)
-        .Select(AccessTarget.FromInventory);
+    public IEnumerable<AccessTarget> ListTargets(TenantId tenant) => inventory.GetSnapshot(tenant).ListAll().Select(AccessTarget.FromInventory);
 
-    public Task RefreshInventoryAsync() => Task.WhenAll(
-        hosts.RefreshAsync(CancellationToken.None), clusters.RefreshAsync(CancellationToken.None), databases.RefreshAsync(CancellationToken.None));
+    public Task RefreshInventoryAsync() => inventory.RefreshAsync(CancellationToken.None);
 }

@@ -6,6 +6,7 @@ using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Teams;
@@ -53,7 +54,7 @@ public sealed class RunAuthorizer(AccessMapProvider maps, IAccessStore store, Ru
         Actor actor, string host, ImmutableArray<HostStep> steps, CancellationToken cancellationToken)
     {
         var visible = await FilterAsync(actor, steps, step => step.SessionId, cancellationToken);
-        var scope = AccessScope.ForTarget(AccessTarget.HostKind, host);
+        var scope = AccessScope.ForTarget(TargetKindNames.Host, host);
         if (visible.Length == steps.Length || !(await maps.GetMapForAsync(actor.Tenant, scope)).CanReadDefinition(actor, scope)) return visible;
         var permissions = await LoadAsync(actor.Tenant, steps.Select(step => step.SessionId), cancellationToken);
         var changes = steps.Except(visible)

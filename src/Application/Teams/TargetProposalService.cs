@@ -1,10 +1,8 @@
 using Cavra.Actors.Access;
-using Cavra.Actors.Application.Databases;
-using Cavra.Actors.Application.Hosts;
-using Cavra.Actors.Application.Kubernetes;
 using Cavra.Actors.Application.Policy;
 using Cavra.Actors.Application.Proposals;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Targets;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
@@ -16,7 +14,7 @@ namespace Cavra.Actors.Application.Teams;
 
 /// <summary>Applies the two-person rule to inventory changes that widen access.</summary>
 public sealed class TargetProposalService(
-    IProposalStore<TargetProposal> store, HostEditor hosts, KubeClusterEditor clusters, DatabaseEditor databases, PolicyPresetService policies,
+    IProposalStore<TargetProposal> store, IEnumerable<ITargetProposalEditor> editors, PolicyPresetService policies,
     ISourceDirectory sources, TimeProvider time) : ProposalService<TargetProposal>(store, time)
 {
     /// <inheritdoc/>
@@ -27,12 +25,9 @@ public sealed class TargetProposalService(
             return EditResult<TargetProposal>.FromRefusal(ApiError.SelfConfirm, "Another admin must accept this proposal.");
         if ((await policies.GetActivePolicyAsync(author.Actor.Tenant, cancellationToken)).Revision != proposal.PolicyRevision)
             return EditResult<TargetProposal>.FromRefusal(ApiError.PolicyChanged, "The policy has changed since this proposal. Repeat the edit.");
-        var refusal = proposal.Kind switch
-        {
-            AccessTarget.HostKind => await hosts.ApplyProposalAsync(proposal, author),
-            AccessTarget.ClusterKind => await clusters.ApplyProposalAsync(proposal, author),
-            _ => await databases.ApplyProposalAsync(proposal, author),
-        };
+        if (editors.FirstOrDefault(candidate => candidate.Kind == proposal.Kind) is not { } editor)
+            return EditResult<TargetProposal>.FromRefusal(ApiError.ClusterUpgrading, $"This server does not know targets of the kind {proposal.Kind}.");
+        var refusal = await editor.ApplyProposalAsync(proposal, author);
         return refusal is null ? null : new(null, refusal);
     }
 

@@ -22,7 +22,7 @@ public sealed class TargetProposer(
     SinglePersonMode singlePerson, TimeProvider time)
 {
     /// <summary>Returns those of the targets that cannot be saved without a second admin.</summary>
-    public async Task<ImmutableArray<ProposedTarget>> FindWideningAsync<T>(TargetKind<T> kind, Registry<T> inventory, ImmutableArray<T> saved)
+    public async Task<ImmutableArray<ProposedTarget>> FindWideningAsync<T>(TargetSchema<T> kind, Registry<T> inventory, ImmutableArray<T> saved)
         where T : class, IInventoryTarget, IRegistryItem<T>
     {
         await acceptedPolicies.RefreshAsync(CancellationToken.None);

@@ -16,7 +16,7 @@ internal sealed class DatabaseAddCommand
     private const string AuthorityField = "certificate_authority";
 
     private readonly Argument<string> _name = DatabaseCommands.Resource.CreateNameArgument();
-    private readonly TargetOptions<DatabaseRecord> _settings = new(DatabaseFieldDefinitions.Kind, "tier=payments");
+    private readonly TargetOptions<DatabaseRecord> _settings = new(DatabaseFieldDefinitions.Schema, "tier=payments");
     private readonly Option<bool> _replace = new("--replace") { Description = "Replace the database if one with this name already exists" };
     private readonly DatabasePasswords _passwords = new();
 
@@ -53,8 +53,8 @@ internal sealed class DatabaseAddCommand
         var values = _settings.ReadValues(call);
         if (values.GetValueOrDefault(AuthorityField) is string path)
             values[AuthorityField] = await ReadAuthorityAsync(call, path);
-        var database = DatabaseFieldDefinitions.Kind.Create(name, values);
-        if (DatabaseFieldDefinitions.Kind.Validate(database).Where(p => p.Field != "read_credential").ToList() is [_, ..] problems)
+        var database = DatabaseFieldDefinitions.Schema.Create(name, values);
+        if (DatabaseFieldDefinitions.Schema.Validate(database).Where(p => p.Field != "read_credential").ToList() is [_, ..] problems)
             throw new CliFailureException(string.Join("; ", problems.Select(p => $"{p.Field}: {p.Message}")), ExitCodes.Usage);
         var existing = await call.Client.Databases.ListAsync(call.CancellationToken).FirstOrDefaultAsync(d => d.Name == name, call.CancellationToken);
         if (existing is not null && !call.GetValue(_replace))
@@ -62,7 +62,7 @@ internal sealed class DatabaseAddCommand
 
         database = await ReadPasswordsAsync(call, database);
         var request = TargetApiConverter.CreateRequest<DatabaseRequest>(
-            TargetApiConverter.ListValues(DatabaseFieldDefinitions.Kind.WritableFields, database));
+            TargetApiConverter.ListValues(DatabaseFieldDefinitions.Schema.WritableFields, database));
         request.Version = existing?.Version ?? 0;
         var stored = await _passwords.SaveWithAsync(
             call, (string)values["environment"], existing, () => call.Client.Databases[name].PutAsync(request, call.CancellationToken));

@@ -38,7 +38,7 @@ internal static class DatabaseCommands
         ("environment", database.Environment),
         ("url", database.Url),
         ("CA", database.CertificateAuthority.Length > 0 ? "stored with the database" : ""),
-        .. TargetFormatter.ListDetails(DatabaseFieldDefinitions.Kind.Fields, database),
+        .. TargetFormatter.ListDetails(DatabaseFieldDefinitions.Schema.Fields, database),
         ("changes", database.WriteCredential.Length > 0 ? "" : "not possible without a write credential"),
         ("labels", TargetFormatter.FormatLabels(database.Labels)),
         ("updated", TargetFormatter.FormatUpdate(database.UpdatedAt, database.UpdatedBy, database.Version)),

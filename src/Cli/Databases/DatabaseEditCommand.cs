@@ -9,7 +9,7 @@ namespace Cavra.Actors.Cli.Databases;
 
 /// <summary>Implements <c>cavra db edit</c>.</summary>
 internal sealed class DatabaseEditCommand()
-    : TargetEditCommand<DatabaseRecord, InventoryDatabase>(DatabaseFieldDefinitions.Kind, DatabaseCommands.Resource)
+    : TargetEditCommand<DatabaseRecord, InventoryDatabase>(DatabaseFieldDefinitions.Schema, DatabaseCommands.Resource)
 {
     private readonly DatabasePasswords _passwords = new();
 

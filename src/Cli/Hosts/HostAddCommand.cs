@@ -19,7 +19,7 @@ internal sealed class HostAddCommand
         Arity = ArgumentArity.OneOrMore,
     };
 
-    private readonly TargetOptions<HostRecord> _settings = new(HostFieldDefinitions.Kind, "role=web");
+    private readonly TargetOptions<HostRecord> _settings = new(HostFieldDefinitions.Schema, "role=web");
     private readonly Option<bool> _replace = new("--replace") { Description = "Replace the host if one with this name already exists" };
 
     private readonly Option<string?> _keyFile = new("--key-file")
@@ -69,7 +69,7 @@ internal sealed class HostAddCommand
     private async Task<int> SetUpHostsAsync(ApiCommandContext call, Dictionary<string, object> values)
     {
         var names = call.GetValue(_names);
-        var settings = HostFieldDefinitions.Kind.Create("", values);
+        var settings = HostFieldDefinitions.Schema.Create("", values);
         var address = (string?)values.GetValueOrDefault(HostFieldDefinitions.Address.Name);
         if (names.Length > MaxHosts)
             throw new CliFailureException($"specify at most {MaxHosts} hosts. For more, use `{CliExecutable.Name} host import`.", ExitCodes.Usage);

@@ -94,7 +94,7 @@ internal static class HostCommands
             ("source", host.Source),
             ("state", FormatState(host)),
             ("updated", TargetFormatter.FormatUpdate(host.UpdatedAt, host.UpdatedBy, host.Version)));
-        foreach (var (label, text) in TargetFormatter.ListDetails(HostFieldDefinitions.Kind.Fields, host))
+        foreach (var (label, text) in TargetFormatter.ListDetails(HostFieldDefinitions.Schema.Fields, host))
             call.Printer.PrintLine($"{label,-12} {text}");
         foreach (var (key, fingerprint) in host.HostKeys.Zip(host.HostKeyFingerprints))
             call.Printer.PrintLine($"host key     {key.Split(' ')[0]} {fingerprint}");

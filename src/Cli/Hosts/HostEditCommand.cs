@@ -8,7 +8,7 @@ using HostRecord = Cavra.Actors.Hosts.InventoryHost;
 namespace Cavra.Actors.Cli.Hosts;
 
 /// <summary>Implements <c>cavra host edit</c>.</summary>
-internal sealed class HostEditCommand() : TargetEditCommand<HostRecord, InventoryHost>(HostFieldDefinitions.Kind, HostCommands.Resource)
+internal sealed class HostEditCommand() : TargetEditCommand<HostRecord, InventoryHost>(HostFieldDefinitions.Schema, HostCommands.Resource)
 {
     internal static Command Create(CliContext context) => new HostEditCommand().BuildCommand(context, "admin", HostAddCommand.Create(context));
 

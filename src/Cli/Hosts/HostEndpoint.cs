@@ -13,7 +13,7 @@ internal sealed record HostEndpoint(string Name, string Address, int Port)
         var parts = text.Split('=', 2);
         var (address, port) = parts is [_, var location] ? SplitPort(location, defaultPort) : (defaultAddress ?? text, defaultPort);
         var host = new InventoryHost { Name = parts[0], Address = address, Port = port, User = user, Environment = TargetEnvironment.Dev };
-        return HostFieldDefinitions.Kind.Validate(host).FirstOrDefault() is ({ } field, var message)
+        return HostFieldDefinitions.Schema.Validate(host).FirstOrDefault() is ({ } field, var message)
             ? throw new CliFailureException(
                 $"{text}: the {field} {message}. Write each host as NAME or NAME=ADDRESS[:PORT], and its user with --user.", ExitCodes.Usage)
             : new(host.Name, address, port);

@@ -82,7 +82,7 @@ internal static class HostScanCommand
     // Sends the version that was read, so that a concurrent change is not overwritten.
     internal static HostRequest CreateUpdate(InventoryHost host, IReadOnlyList<string> keys)
     {
-        var settings = TargetApiConverter.ReadValues(HostFieldDefinitions.Kind.WritableFields, ApiValue.From(host));
+        var settings = TargetApiConverter.ReadValues(HostFieldDefinitions.Schema.WritableFields, ApiValue.From(host));
         var request = TargetApiConverter.CreateRequest<HostRequest>(settings);
         request.HostKeys = keys;
         request.Version = host.Version;

@@ -21,7 +21,7 @@ internal sealed class HostSetup(ApiCommandContext call, IReadOnlyDictionary<stri
 {
     private const int MaxParallelHosts = 8;
 
-    private readonly HostRecord _settings = HostFieldDefinitions.Kind.Create("", values);
+    private readonly HostRecord _settings = HostFieldDefinitions.Schema.Create("", values);
 
     internal SshKeyFile? Key { get; init; }
 
@@ -94,7 +94,7 @@ internal sealed class HostSetup(ApiCommandContext call, IReadOnlyDictionary<stri
     /// <summary>Returns the fields in which the stored host differs. An omitted option matters only for the login and the labels.</summary>
     private IEnumerable<string> ListDifferences(PendingHost host)
     {
-        var fields = HostFieldDefinitions.Kind.WritableFields;
+        var fields = HostFieldDefinitions.Schema.WritableFields;
         var requested = TargetApiConverter.ReadValues(fields, ApiValue.From(CreateRequest(host)));
         var stored = TargetApiConverter.ReadValues(fields, ApiValue.From(host.Stored));
         string[] alwaysCompared = [HostFieldDefinitions.JumpHost.Name, HostFieldDefinitions.KeyCredential.Name, TargetLabels.FieldName];

@@ -8,7 +8,7 @@ using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations;

@@ -20,7 +20,7 @@ internal sealed class KubeAddCommand
     private const int MaxReferencedFileBytes = 64 * 1024;
 
     private readonly Argument<string> _name = KubeCommands.Resource.CreateNameArgument();
-    private readonly TargetOptions<KubernetesCluster> _settings = new(KubeClusterFieldDefinitions.Kind, "tier=payments");
+    private readonly TargetOptions<KubernetesCluster> _settings = new(KubeClusterFieldDefinitions.Schema, "tier=payments");
     private readonly Option<string?> _kubeconfig = new("--kubeconfig")
     {
         Description = "Kubeconfig file that provides the API server URL, CA certificate, default namespace and credential (use - for standard input)",
@@ -80,7 +80,7 @@ internal sealed class KubeAddCommand
     {
         var (cluster, secret) = await ReadSettingsAsync(call);
         // Validate everything before the credential is stored, so that a mistake does not replace the credential of a working cluster.
-        if (KubeClusterFieldDefinitions.Kind.Validate(cluster).ToList() is [_, ..] problems)
+        if (KubeClusterFieldDefinitions.Schema.Validate(cluster).ToList() is [_, ..] problems)
             throw new CliFailureException(string.Join("; ", problems.Select(p => $"{p.Field}: {p.Message}")), ExitCodes.Usage);
         var existing = await FindClusterAsync(call, cluster.Name);
         if (existing is not null && !call.GetValue(_replace))
@@ -90,7 +90,7 @@ internal sealed class KubeAddCommand
         if (secret is not null) await StoreSecretAsync(call, cluster.Name, cluster.Environment.ToWireName(), secret);
 
         var request = TargetApiConverter.CreateRequest<KubernetesClusterRequest>(
-            TargetApiConverter.ListValues(KubeClusterFieldDefinitions.Kind.WritableFields, cluster));
+            TargetApiConverter.ListValues(KubeClusterFieldDefinitions.Schema.WritableFields, cluster));
         request.Version = existing?.Version ?? 0;
         var stored = await call.Client.KubeClusters[cluster.Name].PutAsync(request, call.CancellationToken);
         call.Printer.PrintResponse(stored, () => KubeCommands.PrintCluster(call, stored));
@@ -119,7 +119,7 @@ internal sealed class KubeAddCommand
         var values = _settings.ReadValues(call);
         if (values.GetValueOrDefault(KubeClusterFieldDefinitions.Namespaces.Name) is ImmutableArray<string> lists)
             values[KubeClusterFieldDefinitions.Namespaces.Name] = lists.SelectMany(list => list.Split(',')).ToImmutableArray();
-        return ReadConnectionAsync(call, KubeClusterFieldDefinitions.Kind.Create(call.GetValue(_name), values));
+        return ReadConnectionAsync(call, KubeClusterFieldDefinitions.Schema.Create(call.GetValue(_name), values));
     }
 
     /// <summary>Returns the cluster with the connection settings of <c>--kubeconfig</c>, and the credential to store for it, if any.</summary>

@@ -48,7 +48,7 @@ internal static class KubeCommands
             ("labels", TargetFormatter.FormatLabels(cluster.Labels)),
             ("impersonate", cluster.Impersonate.ToText()),
             ("helm secrets", cluster.AllowHelmSecrets ? "readable by read-only steps" : "hidden from read-only steps"),
-            .. TargetFormatter.ListDetails(KubeClusterFieldDefinitions.Kind.Fields, cluster),
+            .. TargetFormatter.ListDetails(KubeClusterFieldDefinitions.Schema.Fields, cluster),
             ("updated", TargetFormatter.FormatUpdate(cluster.UpdatedAt, cluster.UpdatedBy, cluster.Version)),
         ]);
     }

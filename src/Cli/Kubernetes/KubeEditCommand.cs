@@ -8,7 +8,8 @@ using ClusterRecord = Cavra.Actors.Kubernetes.KubernetesCluster;
 namespace Cavra.Actors.Cli.Kubernetes;
 
 /// <summary>Implements <c>cavra kube edit</c>. A kubeconfig changes the connection and the credential, but not the cluster's limits.</summary>
-internal sealed class KubeEditCommand() : TargetEditCommand<ClusterRecord, KubernetesCluster>(KubeClusterFieldDefinitions.Kind, KubeCommands.Resource)
+internal sealed class KubeEditCommand()
+    : TargetEditCommand<ClusterRecord, KubernetesCluster>(KubeClusterFieldDefinitions.Schema, KubeCommands.Resource)
 {
     private readonly KubeAddCommand _add = new();
     private string? _secret;
@@ -29,7 +30,7 @@ internal sealed class KubeEditCommand() : TargetEditCommand<ClusterRecord, Kuber
         switch (option)
         {
             case { Name: "--kubeconfig" }:
-                (var cluster, _secret) = await _add.ReadConnectionAsync(call, KubeClusterFieldDefinitions.Kind.CreateDefault(name));
+                (var cluster, _secret) = await _add.ReadConnectionAsync(call, KubeClusterFieldDefinitions.Schema.CreateDefault(name));
                 return SetConnection(cluster.Server, cluster.CertificateAuthority, cluster.TlsServerName, cluster.Credential);
             case Option<bool> { Name: "--worker-account" } flag when call.GetValue(flag):
                 return SetConnection(ClusterRecord.InClusterServer, null, null, null);

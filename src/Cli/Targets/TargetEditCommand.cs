@@ -9,7 +9,7 @@ namespace Cavra.Actors.Cli.Targets;
 /// <summary>Implements the <c>edit</c> command of a kind of target.</summary>
 /// <typeparam name="T">The server's record of the target.</typeparam>
 /// <typeparam name="TModel">The client's model of the target.</typeparam>
-internal abstract class TargetEditCommand<T, TModel>(TargetKind<T> kind, ResourceCommandFactory<TModel> resource)
+internal abstract class TargetEditCommand<T, TModel>(TargetSchema<T> kind, ResourceCommandFactory<TModel> resource)
     : ResourceEditCommand<TModel>(resource)
     where T : class, IInventoryTarget, IRegistryItem<T>
     where TModel : ApiModel, IApiModel<TModel>

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Cli.Targets;
 
 /// <summary>The options of a kind's <c>add</c> and <c>edit</c> commands, which follow from its fields.</summary>
 /// <param name="entryExample">A label for error messages, such as <c>role=web</c>.</param>
-internal sealed class TargetOptions<T>(TargetKind<T> kind, string entryExample)
+internal sealed class TargetOptions<T>(TargetSchema<T> kind, string entryExample)
     where T : class, IInventoryTarget, IRegistryItem<T>
 {
     private readonly List<(string Field, Option Option)> _options =

@@ -5,6 +5,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 using RunbookVersion = Cavra.Actors.Client.Models.RunbookVersion;
 using SessionView = Cavra.Actors.Client.Models.SessionView;
@@ -57,6 +58,7 @@ internal sealed class RunUpgradeChecker(CavraClient client, UpgradePlanner plann
             NoRollback = Read("no_rollback"),
             Cluster = Read("cluster"),
             Namespace = Read("namespace"),
+            Target = Read(TargetReference.Field),
             Then = [.. inputs["then"].Items.Select(ReadCommand)],
         };
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
@@ -32,7 +33,7 @@ internal sealed class RunbookUpgradeChecker(
         {
             var environment = EnvironmentProfileCatalog.GetRules(profile).Environment;
             if (!runbook.Environments.Contains(environment)) continue;
-            var host = planner.Hosts.Values.FirstOrDefault(candidate => candidate.Environment == environment)?.Name;
+            var host = planner.Inventory.Get<InventoryHost>().Values.FirstOrDefault(candidate => candidate.Environment == environment)?.Name;
             var inputs = SampleInputBuilder.Build(runbook, PlannerInputConverter.ReadInputs(lastRun.Inputs), host);
             var findings = await CheckProfileAsync(runbook, stored, profile, inputs, cancellationToken);
             found.AddRange(findings.Distinct().Select(finding => (finding, profile.ToWireName())));

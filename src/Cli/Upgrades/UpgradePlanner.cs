@@ -11,6 +11,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using PreviewSheet = Cavra.Actors.Client.Models.PreviewSheet;
 using SessionView = Cavra.Actors.Client.Models.SessionView;
 
@@ -23,11 +24,7 @@ internal sealed record UpgradePlanner
 
     internal required PolicyData Policy { get; init; }
 
-    internal required IReadOnlyDictionary<string, InventoryHost> Hosts { get; init; }
-
-    internal required IReadOnlyDictionary<string, KubernetesCluster> Clusters { get; init; }
-
-    internal required IReadOnlyDictionary<string, InventoryDatabase> Databases { get; init; }
+    internal required TargetInventory Inventory { get; init; }
 
     internal required ImmutableArray<OnCallNow> OnCall { get; init; }
 
@@ -54,9 +51,9 @@ internal sealed record UpgradePlanner
         return new()
         {
             Policy = policy,
-            Hosts = hosts.Select(PlannerInputConverter.Parse<InventoryHost>).ToDictionary(host => host.Name, StringComparer.Ordinal),
-            Clusters = clusters.Select(PlannerInputConverter.Parse<KubernetesCluster>).ToDictionary(cluster => cluster.Name, StringComparer.Ordinal),
-            Databases = databases.Select(PlannerInputConverter.Parse<InventoryDatabase>).ToDictionary(d => d.Name, StringComparer.Ordinal),
+            Inventory = TargetInventory.From(ByName(hosts.Select(PlannerInputConverter.Parse<InventoryHost>)))
+                .With(ByName(clusters.Select(PlannerInputConverter.Parse<KubernetesCluster>)))
+                .With(ByName(databases.Select(PlannerInputConverter.Parse<InventoryDatabase>))),
             OnCall = [.. onCall.Select(PlannerInputConverter.Parse<OnCallNow>)],
             Caller = new()
             {
@@ -80,9 +77,7 @@ internal sealed record UpgradePlanner
             ?? ProfileSelector.Select(runbook, runbook.Environments[0], Policy, allowsStandardProfile: false),
         InputsJson = inputs,
         Policy = Policy,
-        Hosts = Hosts,
-        KubeClusters = Clusters,
-        Databases = Databases,
+        Inventory = Inventory,
         FileSizes = ToFileSizes([]),
     };
 
@@ -124,4 +119,7 @@ internal sealed record UpgradePlanner
 
     private static Dictionary<string, long> ToFileSizes(IEnumerable<Client.Models.InputFile> files) =>
         files.DistinctBy(file => file.Sha256).ToDictionary(file => file.Sha256, file => file.Size, StringComparer.Ordinal);
+
+    private static Dictionary<string, T> ByName<T>(IEnumerable<T> targets) where T : IInventoryTarget =>
+        targets.ToDictionary(target => target.Name, StringComparer.Ordinal);
 }

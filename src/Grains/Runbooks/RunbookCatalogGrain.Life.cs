@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
@@ -13,7 +14,7 @@ internal sealed partial class RunbookCatalogGrain
 
     public Task<ImmutableArray<RunbookSummary>> SearchRunbooksAsync(RunbookQuery query)
     {
-        var search = new RunbookSearchQuery(query.Text, hosts.GetItems(Tenant));
+        var search = new RunbookSearchQuery(query.Text, inventory.GetSnapshot(Tenant).Get<InventoryHost>());
         var matches = _latest
             .SkipWhile(e => query.After is { } after && string.CompareOrdinal(e.Key, after) <= 0)
             .Where(e => query.Ids.IsDefaultOrEmpty ? _retired.ContainsKey(e.Key) == query.Retired : query.Ids.Contains(e.Key))

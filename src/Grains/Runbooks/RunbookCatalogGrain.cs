@@ -1,7 +1,5 @@
 using Cavra.Actors.Application.Teams;
-using Cavra.Actors.Databases;
 using Cavra.Actors.Domain.Journal;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
@@ -9,12 +7,12 @@ using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sources;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -27,8 +25,7 @@ internal sealed partial class RunbookCatalogGrain(
     IPlanThreads threads,
     TimeProvider time,
     ILogger<RunbookCatalogGrain> log,
-    IRegistryDirectory<InventoryHost> hosts,
-    IRegistryDirectory<InventoryDatabase> databases,
+    InventoryDirectory inventory,
     AccessMapProvider access,
     IInputFileStore files,
     IClusterFormat format,
@@ -97,7 +94,7 @@ internal sealed partial class RunbookCatalogGrain(
             );
 
         if (command.IsTeamEdit
-            && TeamEditRules.Check(await access.GetMapAsync(Tenant), command.Actor, runbook, databases.GetItems(Tenant)) is { } forbidden)
+            && TeamEditRules.Check(await access.GetMapAsync(Tenant), command.Actor, runbook, inventory.GetSnapshot(Tenant)) is { } forbidden)
             return CreateRefusedReply([], forbidden);
         var current = FindLatestDocument(command.RunbookId);
         (runbook, var folderRefusal) = await ResolveFoldersAsync(runbook, command.Folders);

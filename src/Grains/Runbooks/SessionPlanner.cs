@@ -5,13 +5,10 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Credentials;
-using Cavra.Actors.Databases;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Grants;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
@@ -25,10 +22,12 @@ using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Subjects;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Runbooks;
@@ -46,7 +45,7 @@ internal sealed partial class SessionPlanner(
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     IPlanThreads threads,
     TimeProvider time,
-    IRegistryDirectory<InventoryHost> hosts,
+    InventoryDirectory inventory,
     IInputFileStore files,
     IClusterFormat format,
     WallClock clock,
@@ -54,8 +53,6 @@ internal sealed partial class SessionPlanner(
     PlanAuthorizer access,
     IChangeRecordReader changes,
     ISourceDirectory sources,
-    IRegistryDirectory<KubernetesCluster> kubeClusters,
-    IRegistryDirectory<InventoryDatabase> databases,
     SessionOptions options,
     IRunbookStore runbooks,
     IGrantStore grants,
@@ -63,16 +60,14 @@ internal sealed partial class SessionPlanner(
     QuorumProblemRules? quorums = null)
 {
     private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
-        ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.DatabaseInvalid];
+        ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.DatabaseInvalid, ApiError.TargetInvalid];
 
     // Replace this cache instead of clearing it, so that an in-flight request cannot add a plan built from outdated hosts or credentials.
     private PlanCache _plans = new();
     private ImmutableDictionary<string, KnownCredential> _credentials = ImmutableDictionary<string, KnownCredential>.Empty;
     private long _credentialsVersion = -1;
-    private IReadOnlyDictionary<string, InventoryHost> _hosts = ImmutableDictionary<string, InventoryHost>.Empty;
-    private IReadOnlyDictionary<string, KubernetesCluster> _kubeClusters = ImmutableDictionary<string, KubernetesCluster>.Empty;
-    private IReadOnlyDictionary<string, InventoryDatabase> _databases = ImmutableDictionary<string, InventoryDatabase>.Empty;
-    private (long? Hosts, long? KubeClusters, long? Databases) _inventoryVersion;
+    private TargetInventory _inventory = TargetInventory.Empty;
+    private long _inventoryVersion = -1;
     private (string? Stamp, Task Loading) _registries = (null, Task.CompletedTask);
 
     private SourceRunbookLoader SourceRunbooks => field ??= new(tenant, runbooks, threads);
@@ -94,7 +89,7 @@ internal sealed partial class SessionPlanner(
     public async Task<PlanReply> PlanCommandAsync(PlanRequest request, string registryStamp)
     {
         await EnsureRegistriesCurrentAsync(registryStamp);
-        var scope = new CommandScope(format.Level, databases.GetItems(tenant));
+        var scope = new CommandScope(format.Level, inventory.GetSnapshot(tenant));
         var typed = request.Command!;
         if (scope.FindMissingFormat(typed) is { } missing)
             return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(missing, format.Level)] };
@@ -148,7 +143,7 @@ internal sealed partial class SessionPlanner(
         if (runbook.Environments is [var only]) return (only, null);
         var fileSizes = await GetInputFileSizesAsync(runbook, request);
         ReloadInventoryIfChanged();
-        var inferrer = new EnvironmentInferrer(_hosts, _kubeClusters, _databases, fileSizes);
+        var inferrer = new EnvironmentInferrer(_inventory, fileSizes);
         return await threads.RunAsync(tenant, () => inferrer.Infer(runbook, request));
     }
 
@@ -165,9 +160,7 @@ internal sealed partial class SessionPlanner(
     private Task RefreshRegistriesAsync() => Task.WhenAll(
         acceptedPolicies.RefreshAsync(CancellationToken.None),
         credentials.RefreshAsync(CancellationToken.None),
-        hosts.RefreshAsync(CancellationToken.None),
-        kubeClusters.RefreshAsync(CancellationToken.None),
-        databases.RefreshAsync(CancellationToken.None),
+        inventory.RefreshAsync(CancellationToken.None),
         sources.RefreshAsync(CancellationToken.None));
 
     /// <summary>
@@ -176,7 +169,7 @@ internal sealed partial class SessionPlanner(
     /// </summary>
     private async Task<bool> TryFindRegistryChangesAsync()
     {
-        var before = (credentials.Version, hosts.Version, kubeClusters.Version, databases.Version);
+        var before = (credentials.Version, inventory.Version);
         try
         {
             await RefreshRegistriesAsync();
@@ -186,7 +179,7 @@ internal sealed partial class SessionPlanner(
             return false;
         }
 
-        return before != (credentials.Version, hosts.Version, kubeClusters.Version, databases.Version);
+        return before != (credentials.Version, inventory.Version);
     }
 
     private async Task<PlanReply> GetOrCompilePlanAsync(PlanRequest request, CatalogEntry entry, PolicyData policyData)
@@ -297,9 +290,7 @@ internal sealed partial class SessionPlanner(
             PausesOnFailure = request.Command is { PausesOnFailure: true } && format.Supports(FormatFeature.PausesOnFailure),
             Policy = policyData,
             Credentials = _credentials,
-            Hosts = _hosts,
-            KubeClusters = _kubeClusters,
-            Databases = _databases,
+            Inventory = _inventory,
             FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
         };
 
@@ -366,10 +357,9 @@ internal sealed partial class SessionPlanner(
 
     private void ReloadInventoryIfChanged()
     {
-        if (_inventoryVersion == (hosts.Version, kubeClusters.Version, databases.Version)) return;
-        _inventoryVersion = (hosts.Version, kubeClusters.Version, databases.Version);
-        (_hosts, _kubeClusters) = (hosts.GetItems(tenant), kubeClusters.GetItems(tenant));
-        _databases = databases.GetItems(tenant);
+        if (_inventoryVersion == inventory.Version) return;
+        _inventoryVersion = inventory.Version;
+        _inventory = inventory.GetSnapshot(tenant);
         _plans = new();
     }
 }

@@ -4,7 +4,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Wire;
 
@@ -52,7 +52,7 @@ internal sealed partial class ExecutionSession
         if (await _stored.RefuseIfGrantEndedAsync() is { } ended) return new() { Refusal = ended };
         var estimated = EstimateRules.FindRunning(session)?.ApplyTo(session.Plan.Steps[run.StepNumber - 1]);
         var step = estimated ?? session.Plan.Steps[run.StepNumber - 1];
-        if (StepTarget.ForStep(step).SshDestinations.FirstOrDefault(h => h.Name == host) is not { } plannedHost)
+        if (TargetKinds.ListSshHosts(step).FirstOrDefault(h => h.Name == host) is not { } plannedHost)
             return new() { Refusal = Refusal.Create(ApiError.NoSuchHost, "the step does not run on this host") };
         var inspected = estimated ?? PreviewStepFactory.FindInspected(step, session.Plan.Steps);
         // The command itself is not approved yet, so no certificate may allow it.

@@ -1,15 +1,12 @@
-using Cavra.Actors.Databases;
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
-using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Grains.Sessions;
 
@@ -18,16 +15,14 @@ namespace Cavra.Actors.Grains.Sessions;
 internal sealed class StepCheckRegistries(
     PolicyDataProvider policy,
     IRegistryDirectory<AcceptedPolicy> acceptedPolicies,
-    IRegistryDirectory<InventoryHost> hosts,
-    IRegistryDirectory<KubernetesCluster> clusters,
-    IRegistryDirectory<InventoryDatabase> databases,
+    InventoryDirectory inventory,
     bool isShared,
     IOnCallDirectory? onCall = null) : IStepCheckSource
 {
     public DecisionContext AddToContext(DecisionContext context, TenantId tenant) => context with
     {
         Policy = policy.GetForTenant(tenant),
-        Inventory = new(hosts.GetItems(tenant), clusters.GetItems(tenant)) { Databases = databases.GetItems(tenant) },
+        Inventory = inventory.GetSnapshot(tenant),
         OnCall = onCall,
     };
 
@@ -42,11 +37,7 @@ internal sealed class StepCheckRegistries(
         if (!isNeeded) return true;
         try
         {
-            await Task.WhenAll(
-                acceptedPolicies.RefreshAsync(CancellationToken.None),
-                hosts.RefreshAsync(CancellationToken.None),
-                clusters.RefreshAsync(CancellationToken.None),
-                databases.RefreshAsync(CancellationToken.None));
+            await Task.WhenAll(acceptedPolicies.RefreshAsync(CancellationToken.None), inventory.RefreshAsync(CancellationToken.None));
             return true;
         }
         catch (StoreUnavailableException)
@@ -57,5 +48,5 @@ internal sealed class StepCheckRegistries(
 
     private bool CanBeNewerThanCaches(SessionPlan plan, TenantId tenant) =>
         !plan.PolicyRevision.StartsWith(policy.GetForTenant(tenant).DecisionRevision, StringComparison.Ordinal)
-        || !plan.Rounds.IsDefaultOrEmpty || plan.Steps.Any(step => StepTarget.ForStep(step).IsInInventory);
+        || !plan.Rounds.IsDefaultOrEmpty || plan.Steps.Any(step => step.HasTargets);
 }

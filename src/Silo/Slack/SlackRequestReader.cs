@@ -1,9 +1,9 @@
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Notifications;
-using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Application.SinglePerson;
 using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Notifications.Settings;

@@ -1,6 +1,6 @@
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Notifications;
-using Cavra.Actors.Application.ReversibleChanges;
+using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Notifications;

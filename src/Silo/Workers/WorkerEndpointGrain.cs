@@ -1,7 +1,7 @@
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
 using Cavra.Actors.Application.Operations;
-using Cavra.Actors.Application.ReversibleChanges;
+using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;

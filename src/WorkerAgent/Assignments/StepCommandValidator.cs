@@ -5,6 +5,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Runbooks.Terminals;

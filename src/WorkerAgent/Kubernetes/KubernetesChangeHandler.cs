@@ -1,5 +1,5 @@
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;

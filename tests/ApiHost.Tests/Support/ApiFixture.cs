@@ -69,7 +69,8 @@ internal sealed class TestApiServer : IAsyncDisposable
 
     /// <summary>Starts a server. The given settings override the test defaults.</summary>
     public static async Task<TestApiServer> StartAsync(
-        Dictionary<string, string?>? settings = null, Func<string, string>? mapConnectionString = null, TimeProvider? clock = null)
+        Dictionary<string, string?>? settings = null, Func<string, string>? mapConnectionString = null, TimeProvider? clock = null,
+        Action<IServiceCollection>? addServices = null)
     {
         var testDatabase = await TestDatabase.CreateAsync();
         var folder = System.IO.Directory.CreateTempSubdirectory("cavra-api-").FullName;
@@ -93,7 +94,8 @@ internal sealed class TestApiServer : IAsyncDisposable
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
         try
         {
-            return new TestApiServer(await ApiServer.StartAsync(ApiSettings.Read(configuration, folder), configuration, clock), testDatabase, folder);
+            var api = await ApiServer.StartAsync(ApiSettings.Read(configuration, folder), configuration, clock, addServices);
+            return new TestApiServer(api, testDatabase, folder);
         }
         catch
         {

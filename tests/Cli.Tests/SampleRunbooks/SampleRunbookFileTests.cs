@@ -5,6 +5,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Cli.Tests.SampleRunbooks;
@@ -81,14 +82,14 @@ public sealed class SampleRunbookFileTests
         RunbookDigest = "d",
         Profile = profile,
         Policy = PolicyData.Default,
-        Hosts = SampleInventory.ForEnvironment(EnvironmentProfileCatalog.GetRules(profile).Environment),
-        Databases = SampleInventory.GetDatabases(EnvironmentProfileCatalog.GetRules(profile).Environment),
-        KubeClusters = ImmutableDictionary<string, KubernetesCluster>.Empty.Add("demo", new()
-        {
-            Name = "demo",
-            Environment = EnvironmentProfileCatalog.GetRules(profile).Environment,
-            Server = "https://demo.example:6443",
-        }),
+        Inventory = TargetInventory.From(SampleInventory.ForEnvironment(EnvironmentProfileCatalog.GetRules(profile).Environment))
+            .With(SampleInventory.GetDatabases(EnvironmentProfileCatalog.GetRules(profile).Environment))
+            .With(ImmutableDictionary<string, KubernetesCluster>.Empty.Add("demo", new()
+            {
+                Name = "demo",
+                Environment = EnvironmentProfileCatalog.GetRules(profile).Environment,
+                Server = "https://demo.example:6443",
+            })),
     });
 
     private static List<string> ListSampleNames() =>

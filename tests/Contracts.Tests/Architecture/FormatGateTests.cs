@@ -24,10 +24,10 @@ public sealed class FormatGateTests
     [Fact]
     public void FeatureList_HasNoUnusedFeature()
     {
-        var reference = new Regex(@"FormatFeature\.(\w+)", RegexOptions.NonBacktracking);
+        var reference = new Regex(@"FormatFeature\.(?<name>\w+)", RegexOptions.NonBacktracking);
         var used = Sources.SelectMany(SourceTree.ReadLines)
             .SelectMany(line => reference.Matches(line))
-            .Select(match => match.Groups[1].Value);
+            .Select(match => match.Groups["name"].Value);
 
         typeof(FormatFeature).GetFields().Select(field => field.Name).Except(used).ShouldBeEmpty();
     }

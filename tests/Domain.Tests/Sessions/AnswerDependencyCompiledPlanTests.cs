@@ -5,6 +5,7 @@ using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Domain.Tests.Sessions;
@@ -96,7 +97,7 @@ public sealed class AnswerDependencyCompiledPlanTests
             RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
             Profile = EnvironmentProfile.DevFlex,
             Policy = PolicyData.Default,
-            Hosts = SampleInventory.ForEnvironment(TargetEnvironment.Dev),
+            Inventory = TargetInventory.From(SampleInventory.ForEnvironment(TargetEnvironment.Dev)),
         });
         compiled.Problems.ShouldBeEmpty();
         var plan = compiled.Plan!;

@@ -8,6 +8,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Domain.Tests.Sessions;
@@ -37,8 +38,8 @@ internal sealed class CompiledRun
             Profile = profile,
             ApproveOnce = window is not null,
             Policy = LoadPolicy(policy, ""),
-            Hosts = _hosts,
-            KubeClusters = _clusters,
+            Inventory = TargetInventory.From(_hosts)
+                .With(_clusters),
         };
         var actor = Operator with { Roles = ["operator", OnCallRole.ForSchedule("payments")] };
         var compiled = PlanCompiler.Compile(request);
@@ -48,7 +49,7 @@ internal sealed class CompiledRun
         Scenario = new(compiled.Plan!, create: false)
         {
             Policy = request.Policy,
-            Inventory = new(_hosts, _clusters),
+            Inventory = TargetInventory.From(_hosts).With(_clusters),
             Targets = new() { Taken = true },
         };
         Scenario.ExecuteCommand(new CreateSession

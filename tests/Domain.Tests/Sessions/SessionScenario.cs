@@ -10,7 +10,6 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers.Channel;
@@ -36,7 +35,7 @@ internal sealed class SessionScenario
 
     public SessionOptions Options { get; }
     public PolicyData? Policy { get; set; }
-    public CurrentInventory? Inventory { get; set; }
+    public TargetInventory? Inventory { get; set; }
     public ChangeLookup? ChangeLookup { get; set; }
     public IReadOnlyList<Grant>? Grants { get; set; }
     public DateTimeOffset Now { get; set; } = T0;

@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Domain.Tests.Sessions;
@@ -184,7 +185,7 @@ public sealed class SessionShellStateTests
             RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(loaded.Runbook!),
             Profile = EnvironmentProfile.DevFlex,
             Policy = PolicyData.Default,
-            Hosts = SampleInventory.ForEnvironment(TargetEnvironment.Dev),
+            Inventory = TargetInventory.From(SampleInventory.ForEnvironment(TargetEnvironment.Dev)),
         });
         compiled.Problems.ShouldBeEmpty();
         return compiled.Plan!;

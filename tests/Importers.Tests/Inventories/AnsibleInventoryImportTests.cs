@@ -225,7 +225,7 @@ public sealed class AnsibleInventoryImportTests
         host.Labels.Count.ShouldBe(TargetLabels.MaxCount);
         host.Labels["site"].ShouldBe("fra");
         host.Labels["group"].Split(' ').ShouldContain("service-number-60");
-        HostFieldDefinitions.Kind.Validate(new() { Name = "web-1", Address = "a", User = "u", Environment = default, Labels = host.Labels })
+        HostFieldDefinitions.Schema.Validate(new() { Name = "web-1", Address = "a", User = "u", Environment = default, Labels = host.Labels })
             .ShouldBeEmpty();
         file.Warnings.ShouldHaveSingleItem().ShouldMention("64 labels ... aaa_");
     }

@@ -1,7 +1,7 @@
+using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Previews;
 using static Cavra.Actors.Kubernetes.KubePlanFixture;
 
 namespace Cavra.Actors.Kubernetes;

@@ -4,6 +4,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Kubernetes;
 
@@ -37,7 +38,7 @@ internal static class KubePlanFixture
             RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
             Profile = profile,
             Policy = PolicyData.Default,
-            KubeClusters = Clusters.ToImmutableDictionary(cluster => cluster.Name),
+            Inventory = TargetInventory.From(Clusters.ToImmutableDictionary(cluster => cluster.Name)),
         };
     }
 

@@ -1,6 +1,8 @@
+using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using static Cavra.Actors.Kubernetes.KubePlanFixture;
 
 namespace Cavra.Actors.Kubernetes;
@@ -109,7 +111,8 @@ public sealed class KubePlanTests
         ];
         var request = CreateRequest(CreateStep("kubectl get pods"));
 
-        variants.Select(cluster => PlanCompiler.Compile(request with { KubeClusters = new Dictionary<string, KubernetesCluster> { ["eu"] = cluster } }))
+        variants.Select(cluster => TargetInventory.From(new Dictionary<string, KubernetesCluster> { ["eu"] = cluster }))
+            .Select(inventory => PlanCompiler.Compile(request with { Inventory = inventory }))
             .Select(compiled => compiled.Plan!.Steps[0].Digest).ShouldBeUnique();
     }
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;

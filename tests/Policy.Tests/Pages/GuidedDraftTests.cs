@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Notebooks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Policy.Tests.Pages;
@@ -145,7 +146,7 @@ public sealed class GuidedDraftTests
             RunbookDigest = "digest",
             Profile = EnvironmentProfile.DevFlex,
             Policy = PolicyData.Default,
-            Hosts = SampleInventory.ForEnvironment(TargetEnvironment.Dev),
+            Inventory = TargetInventory.From(SampleInventory.ForEnvironment(TargetEnvironment.Dev)),
         });
         compiled.Problems.ShouldBeEmpty();
         return [.. compiled.Plan!.Steps.SelectMany(s => s.Hosts).Select(h => h.Name)];

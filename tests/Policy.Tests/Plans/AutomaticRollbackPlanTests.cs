@@ -6,6 +6,7 @@ using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Plans;
 
@@ -64,7 +65,7 @@ public sealed class AutomaticRollbackPlanTests
     }
 
     [Theory]
-    [InlineData("rollback: auto", "only on hosts, Kubernetes clusters and PostgreSQL")]
+    [InlineData("rollback: auto", "only on hosts, Kubernetes clusters and databases")]
     [InlineData("rollback: auto, cluster: shop, network: ['a.example:443']", "because it sets 'network'")]
     [InlineData("rollback: auto, cluster: shop, writable: [/srv]", "because it sets 'writable'")]
     [InlineData("rollback: auto, cluster: shop, irreversible: true", "cannot have a rollback")]
@@ -76,6 +77,6 @@ public sealed class AutomaticRollbackPlanTests
     private static CompileRequest CreateRequest(string command) => PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard) with
     {
         Runbook = RunbookLoader.Load($"{{runbook_id: rb-a, title: T, cluster: shop, steps: [{{name: One, command: {command}, rollback: auto}}]}}").Runbook!,
-        KubeClusters = new Dictionary<string, KubernetesCluster> { ["shop"] = Cluster },
+        Inventory = TargetInventory.From(new Dictionary<string, KubernetesCluster> { ["shop"] = Cluster }),
     };
 }

@@ -4,6 +4,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Plans;
 
@@ -83,6 +84,7 @@ public sealed class BecomePlanTests
             Environment = EnvironmentProfileCatalog.GetRules(profile).Environment,
         };
         var request = PlanFixture.CreateRequest(profile, mode, $"hosts: web-1\n{fields}".TrimEnd(), command, rollback: rollback);
-        return PlanCompiler.Compile(request with { Hosts = new Dictionary<string, InventoryHost> { ["web-1"] = host } }).Plan.ShouldNotBeNull();
+        var inventory = TargetInventory.From(new Dictionary<string, InventoryHost> { ["web-1"] = host });
+        return PlanCompiler.Compile(request with { Inventory = inventory }).Plan.ShouldNotBeNull();
     }
 }

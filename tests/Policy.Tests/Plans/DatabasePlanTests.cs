@@ -6,6 +6,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
 
@@ -193,6 +194,6 @@ public sealed class DatabasePlanTests
     private static CompileRequest CreateRequest(string step) =>
         KubePlanFixture.CreateRequest($"database: shop\ninputs: [{{name: n, type: integer, default: 1}}]\nsteps: [{{name: S, {step}}}]") with
         {
-            Databases = Databases.ToImmutableDictionary(d => d.Name),
+            Inventory = TargetInventory.From(Databases.ToImmutableDictionary(d => d.Name)),
         };
 }

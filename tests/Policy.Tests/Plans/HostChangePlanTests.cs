@@ -6,6 +6,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Plans;
 
@@ -221,7 +222,7 @@ public sealed partial class HostChangePlanTests
             Policy = Team,
             InfersRollbacks = infers,
             SharedFormatLevel = isUpgraded ? FormatLevel.Newest : FormatLevel.Ninth,
-            Hosts = new Dictionary<string, InventoryHost> { ["web"] = host },
+            Inventory = TargetInventory.From(new Dictionary<string, InventoryHost> { ["web"] = host }),
         };
     }
 }

@@ -4,6 +4,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
 
@@ -22,7 +23,7 @@ internal static class PlaybookPlanFixture
         var folder = new StepFolder("playbooks", 1, new string('a', 64));
         return PlanCompiler.Compile(new CompileRequest
         {
-            Hosts = hosts,
+            Inventory = TargetInventory.From(hosts),
             Runbook = StepFolder.AttachStoredFolders(loaded.Runbook!, new Dictionary<string, StepFolder> { [folder.Path] = folder }),
             Version = 1,
             RunbookDigest = "",

@@ -6,6 +6,7 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Runbooks.Tests.Uses;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
@@ -207,7 +208,7 @@ public sealed class PreviewPlanTests
         var folder = new StepFolder("playbooks", 1, new string('a', 64));
         return PlanCompiler.Compile(new CompileRequest
         {
-            Hosts = SampleInventory.ForEnvironment(TargetEnvironment.Dev),
+            Inventory = TargetInventory.From(SampleInventory.ForEnvironment(TargetEnvironment.Dev)),
             Mode = mode,
             Runbook = StepFolder.AttachStoredFolders(runbook, new Dictionary<string, StepFolder> { [folder.Path] = folder }),
             Version = 1,

@@ -7,6 +7,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Plans;
 
@@ -106,7 +107,7 @@ public sealed class ReadOnlyRollbackTests
         };
         return PlanFixture.CreateRequest(profile, stepFields: $"hosts: web-1\n{fields}", command: ReadOnlyCommand, rollback: false) with
         {
-            Hosts = new Dictionary<string, InventoryHost> { [host.Name] = host },
+            Inventory = TargetInventory.From(new Dictionary<string, InventoryHost> { [host.Name] = host }),
         };
     }
 }

@@ -2,6 +2,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Plans;
 
@@ -63,7 +64,7 @@ public sealed class ReadOnlyStepApprovalTests
     {
         var request = PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard, command: command, rollback: false, stepFields: $"hosts: web-1\n{step}") with
         {
-            Hosts = new Dictionary<string, InventoryHost> { ["web-1"] = CreateHost(1, TargetEnvironment.Prod) },
+            Inventory = TargetInventory.From(new Dictionary<string, InventoryHost> { ["web-1"] = CreateHost(1, TargetEnvironment.Prod) }),
         };
         PlanFixture.GetProblemCodes(request).ShouldBe(problem is null ? [] : [problem]);
         if (problem is null)
@@ -105,7 +106,7 @@ public sealed class ReadOnlyStepApprovalTests
         var inventory = Enumerable.Range(1, hostCount).Select(n => CreateHost(n, TargetEnvironment.Staging))
             .ToDictionary(host => host.Name, StringComparer.Ordinal);
         var request = PlanFixture.CreateRequest(EnvironmentProfile.StagingStandard, command: command, stepFields: "hosts: role=web\nconfidence_score: 1");
-        var step = PlanFixture.CompilePlan(request with { Hosts = inventory }).Steps[1];
+        var step = PlanFixture.CompilePlan(request with { Inventory = TargetInventory.From(inventory) }).Steps[1];
         (step.BlastRadius, step.Decision.TwoKey).ShouldBe((radius, radius == BlastRadius.High));
         step.Targets.Length.ShouldBe(command == "[df, -h]" ? 0 : hostCount, "who only looks locks nothing");
     }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Sessions;
@@ -21,9 +22,10 @@ public sealed class RefusalCauseTests
     [InlineData("steps: [{command: rm -rf /}]", "deny_rule")]
     public void Plan_Refused_HasItsCauseAsFields(string runbook, string expected)
     {
-        var web = FleetPlanFixture.CreateRequest("", "  - {command: uptime}").Hosts["web-1"];
+        var web = FleetPlanFixture.CreateRequest("", "  - {command: uptime}").Inventory.Get<InventoryHost>()["web-1"];
         var hosts = new[] { web, web with { Name = "cache-1", Environment = TargetEnvironment.Staging } };
-        var request = KubePlanFixture.CreateRequest(runbook) with { Hosts = hosts.ToImmutableDictionary(host => host.Name) };
+        var request = KubePlanFixture.CreateRequest(runbook);
+        request = request with { Inventory = request.Inventory.With(hosts.ToImmutableDictionary(host => host.Name)) };
 
         var cause = PlanCompiler.Compile(request).Problems[0].Cause.ShouldNotBeNull();
 

@@ -6,6 +6,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
@@ -61,7 +62,7 @@ public sealed class ReviewedPreviewTests
         var text = File.ReadAllText(RepositoryPaths.GetPath("policies", "data.yaml"));
         var request = new CompileRequest
         {
-            Hosts = SampleInventory.ForEnvironment(TargetEnvironment.Prod),
+            Inventory = TargetInventory.From(SampleInventory.ForEnvironment(TargetEnvironment.Prod)),
             Runbook = StepFolder.AttachStoredFolders(loaded.Runbook!, new Dictionary<string, StepFolder> { [folder.Path] = folder }),
             Version = 1,
             RunbookDigest = "",

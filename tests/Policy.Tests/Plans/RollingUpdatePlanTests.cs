@@ -7,6 +7,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Plans;
@@ -321,7 +322,7 @@ public sealed class RollingUpdatePlanTests
         RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
         Profile = profile,
         Policy = PolicyData.Default,
-        Hosts = Enumerable.Range(1, hosts).Select(n => new InventoryHost
+        Inventory = TargetInventory.From(Enumerable.Range(1, hosts).Select(n => new InventoryHost
         {
             Name = $"web-{n}",
             Address = $"10.0.0.{n % 250}",
@@ -330,6 +331,6 @@ public sealed class RollingUpdatePlanTests
             HostKeys = ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPIWIRHOhCWJXbtEp6n3OjKSjpqa9NsgWo+Nqk5GoPH4"],
             Environment = EnvironmentProfileCatalog.GetRules(profile).Environment,
             Labels = new Dictionary<string, string> { ["role"] = "web", ["site"] = "fra", ["note"] = "a b" }.ToImmutableSortedDictionary(),
-        }).ToDictionary(host => host.Name, StringComparer.Ordinal),
+        }).ToDictionary(host => host.Name, StringComparer.Ordinal)),
     };
 }

@@ -4,6 +4,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
 
@@ -88,7 +89,7 @@ public sealed class RowPreviewPlanTests
         return PlanCompiler.Compile(KubePlanFixture.CreateRequest(body, EnvironmentProfile.ProdStandard) with
         {
             Policy = PolicyData.Load(policy, out var problems).ShouldNotBeNull(string.Concat(problems)),
-            Databases = Databases.ToImmutableDictionary(database => database.Name),
+            Inventory = TargetInventory.From(Databases.ToImmutableDictionary(database => database.Name)),
             InfersRollbacks = isCommand,
         });
     }

@@ -3,6 +3,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Plans;
 
@@ -34,7 +35,7 @@ public sealed class SessionFactsBuilderTests
     {
         var request = PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, stepFields: $"hosts: \"{selector}\"\nblast_radius: high") with
         {
-            Hosts = inventory.ToDictionary(h => h.Name, StringComparer.Ordinal),
+            Inventory = TargetInventory.From(inventory.ToDictionary(h => h.Name, StringComparer.Ordinal)),
         };
         var compiled = PlanCompiler.Compile(request);
         var actor = new Actor { Subject = "account:ops", Tenant = new("demo"), Roles = ["operator", "payments"], Source = SessionSource.Agent };

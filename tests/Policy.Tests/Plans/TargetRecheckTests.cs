@@ -17,7 +17,8 @@ namespace Cavra.Actors.Policy.Tests.Plans;
 public sealed class TargetRecheckTests
 {
     private static readonly InventoryHost Host =
-        FleetPlanFixture.CreateRequest("", "  - {command: uptime}").Hosts["web-1"] with { Environment = TargetEnvironment.Staging };
+        FleetPlanFixture.CreateRequest("", "  - {command: uptime}").Inventory.Get<InventoryHost>()["web-1"] with
+        { Environment = TargetEnvironment.Staging };
 
     private static readonly KubernetesCluster Cluster = KubePlanFixture.Staging with { AllowHelmSecrets = true };
 
@@ -34,29 +35,24 @@ public sealed class TargetRecheckTests
 
     [Fact]
     public void I9_HostField_Edited_StopsTheStepUnlessExempt() => AssertEveryFieldIsChecked(
-        HostFieldDefinitions.Kind, Host, host => CreateInventory(host, Cluster, Database), "{hosts: web-1, become: root, command: uptime}");
+        HostFieldDefinitions.Schema, Host, host => CreateInventory(host, Cluster, Database), "{hosts: web-1, become: root, command: uptime}");
 
     [Fact]
     public void I9_ClusterField_Edited_StopsTheStepUnlessExempt() => AssertEveryFieldIsChecked(
-        KubeClusterFieldDefinitions.Kind, Cluster, cluster => CreateInventory(Host, cluster, Database), "{cluster: eu, command: kubectl get pods}");
+        KubeClusterFieldDefinitions.Schema, Cluster, cluster => CreateInventory(Host, cluster, Database), "{cluster: eu, command: kubectl get pods}");
 
     [Fact]
     public void I9_DatabaseField_Edited_StopsTheStepUnlessExempt() => AssertEveryFieldIsChecked(
-        DatabaseFieldDefinitions.Kind,
+        DatabaseFieldDefinitions.Schema,
         Database,
         database => CreateInventory(Host, Cluster, database),
         "{database: shop, sql: SELECT 1}, {database: shop, sql: UPDATE t SET n = 1 WHERE id = 2}");
 
-    private static void AssertEveryFieldIsChecked<T>(TargetKind<T> kind, T target, Func<T, CurrentInventory> toInventory, string steps)
+    private static void AssertEveryFieldIsChecked<T>(TargetSchema<T> kind, T target, Func<T, TargetInventory> toInventory, string steps)
         where T : class, IInventoryTarget, IRegistryItem<T>
     {
         var inventory = toInventory(target);
-        var request = KubePlanFixture.CreateRequest($"steps: [{steps}]") with
-        {
-            Hosts = inventory.Hosts,
-            KubeClusters = inventory.Clusters,
-            Databases = inventory.Databases,
-        };
+        var request = KubePlanFixture.CreateRequest($"steps: [{steps}]") with { Inventory = inventory };
         var plan = PlanCompiler.Compile(request).Plan!;
 
         IsStopped(plan, inventory).ShouldBeFalse();
@@ -68,11 +64,11 @@ public sealed class TargetRecheckTests
         }
     }
 
-    private static bool IsStopped(SessionPlan plan, CurrentInventory inventory) =>
-        plan.Steps.Any(step => StepTarget.ForStep(step).FindChange(new(inventory, plan.Environment, [], () => [Host.Name])) is not null);
+    private static bool IsStopped(SessionPlan plan, TargetInventory inventory) =>
+        plan.Steps.Any(step => TargetKinds.FindChange(step, new(inventory, plan.Environment, () => [Host.Name])) is not null);
 
-    private static CurrentInventory CreateInventory(InventoryHost host, KubernetesCluster cluster, InventoryDatabase database) =>
-        new(ByName(host), ByName(cluster)) { Databases = ByName(database) };
+    private static TargetInventory CreateInventory(InventoryHost host, KubernetesCluster cluster, InventoryDatabase database) =>
+        TargetInventory.From(ByName(host)).With(ByName(cluster)).With(ByName(database));
 
     private static Dictionary<string, T> ByName<T>(T target)
         where T : class, IRegistryItem<T> => new() { [target.Name] = target };

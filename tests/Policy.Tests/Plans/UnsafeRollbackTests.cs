@@ -4,6 +4,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Plans;
 
@@ -64,7 +65,7 @@ public sealed class UnsafeRollbackTests
             Policy = PolicyData.Load($"preset: {preset}", out _)!,
             PredatesV1 = predatesV1,
             InfersRollbacks = true,
-            Hosts = new Dictionary<string, InventoryHost> { ["web"] = host },
+            Inventory = TargetInventory.From(new Dictionary<string, InventoryHost> { ["web"] = host }),
         });
     }
 }

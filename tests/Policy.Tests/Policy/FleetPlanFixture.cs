@@ -7,6 +7,7 @@ using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy;
 
@@ -30,7 +31,7 @@ internal static class FleetPlanFixture
             RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
             Profile = EnvironmentProfile.DevFlex,
             Policy = PolicyData.Load(CreatePolicyText(sections), out var problems) ?? throw new InvalidOperationException(problems[0].Message),
-            Hosts = hosts.ToImmutableDictionary(host => host.Name),
+            Inventory = TargetInventory.From(hosts.ToImmutableDictionary(host => host.Name)),
         };
     }
 

@@ -4,9 +4,9 @@ using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Presets;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
 

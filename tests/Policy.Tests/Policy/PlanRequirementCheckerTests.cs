@@ -6,6 +6,7 @@ using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy;
 
@@ -201,7 +202,8 @@ public sealed class PlanRequirementCheckerTests
         {
             Policy = PolicyData.Load(CreatePolicyYaml(requirements), out var problems)
                 ?? throw new InvalidOperationException(string.Join("; ", problems)),
-            Hosts = new[] { CreateHost("pay-1", "payments"), CreateHost("web-1", "web"), CreateHost("bare-1", null) }.ToImmutableDictionary(h => h.Name),
+            Inventory = TargetInventory.From(
+                new[] { CreateHost("pay-1", "payments"), CreateHost("web-1", "web"), CreateHost("bare-1", null) }.ToImmutableDictionary(h => h.Name)),
         };
         var initialPlan = PlanCompiler.Compile(request).Plan!;
         var actor = new Actor { Subject = "ann", Tenant = new TenantId("t"), Source = source };

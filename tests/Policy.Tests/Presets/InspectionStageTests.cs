@@ -113,10 +113,11 @@ public sealed class InspectionStageTests
             ReadCredential = "cred-read",
             WriteCredential = "cred-write",
         };
-        return TeamPlanFixture.CreateRequest(steps) with
+        var request = TeamPlanFixture.CreateRequest(steps);
+        return request with
         {
             InspectsChanges = true,
-            Databases = new Dictionary<string, InventoryDatabase> { ["shop"] = shop },
+            Inventory = request.Inventory.With(new Dictionary<string, InventoryDatabase> { ["shop"] = shop }),
         };
     }
 

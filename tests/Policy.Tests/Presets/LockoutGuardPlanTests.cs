@@ -1,9 +1,11 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Presets;
@@ -108,7 +110,8 @@ public sealed class LockoutGuardPlanTests
         return request with
         {
             Runbook = AdHocRunbookBuilder.BuildRunbook(command, out _)!,
-            Hosts = request.Hosts.ToDictionary(host => host.Key, host => host.Value with { User = "deploy" }),
+            Inventory = request.Inventory.With(
+                request.Inventory.Get<InventoryHost>().ToDictionary(host => host.Key, host => host.Value with { User = "deploy" })),
             InfersRollbacks = true,
             ApproveOnce = true,
         };

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
@@ -18,12 +19,10 @@ internal static class TeamPlanFixture
     public static CompileRequest CreateRequest(IEnumerable<string> steps, EnvironmentProfile profile = EnvironmentProfile.ProdStandard)
     {
         var environment = EnvironmentProfileCatalog.GetRules(profile).Environment;
-        return KubePlanFixture.CreateRequest($"steps: [{string.Join(", ", steps)}]", profile) with
-        {
-            Policy = Team,
-            Hosts = FleetPlanFixture.CreateRequest("", "  - {name: S, command: [df]}").Hosts
-                .ToImmutableDictionary(host => host.Key, host => host.Value with { Environment = environment }),
-        };
+        var hosts = FleetPlanFixture.CreateRequest("", "  - {name: S, command: [df]}").Inventory.Get<InventoryHost>()
+            .ToImmutableDictionary(host => host.Key, host => host.Value with { Environment = environment });
+        var request = KubePlanFixture.CreateRequest($"steps: [{string.Join(", ", steps)}]", profile);
+        return request with { Policy = Team, Inventory = request.Inventory.With(hosts) };
     }
 
     /// <summary>Compiles a plan that can start, and checks that a worker with the same policy accepts it.</summary>

@@ -6,6 +6,7 @@ using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Runbooks;
@@ -45,12 +46,12 @@ public sealed class RunbookSampleFileTests
                 RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
                 Profile = profile.Profile,
                 Policy = PolicyData.Default,
-                Hosts = SampleInventory.ForEnvironment(profile.Environment),
-                Databases = SampleInventory.GetDatabases(profile.Environment),
-                KubeClusters = new Dictionary<string, KubernetesCluster>
-                {
-                    ["demo"] = new() { Name = "demo", Environment = profile.Environment, Server = "https://k8s.example", Credential = "cred-kube" },
-                },
+                Inventory = TargetInventory.From(SampleInventory.ForEnvironment(profile.Environment))
+                    .With(SampleInventory.GetDatabases(profile.Environment))
+                    .With(new Dictionary<string, KubernetesCluster>
+                    {
+                        ["demo"] = new() { Name = "demo", Environment = profile.Environment, Server = "https://k8s.example", Credential = "cred-kube" },
+                    }),
             });
             compiled.Problems.ShouldBeEmpty(profile.Name);
         }

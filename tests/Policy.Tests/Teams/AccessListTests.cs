@@ -4,6 +4,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy.Tests.Teams;
 
@@ -54,7 +55,7 @@ public sealed class AccessListTests
     public void Action_NeedsOneEntryForAllOfIt(string group, AccessPermission permission, string runbooks, string hosts, bool isAllowed)
     {
         var actor = new Actor { Subject = "user", Tenant = new("t"), Roles = [group] };
-        var scope = new AccessScope([.. Split(runbooks)], [.. Split(hosts).Select(name => AccessTarget.CreateKey(AccessTarget.HostKind, name))]);
+        var scope = new AccessScope([.. Split(runbooks)], [.. Split(hosts).Select(name => AccessTarget.CreateKey(TargetKindNames.Host, name))]);
 
         CreateMap(Load(Entries)).Allows(actor, permission, scope).ShouldBe(isAllowed);
     }
@@ -103,7 +104,7 @@ public sealed class AccessListTests
     [Fact]
     public void UnreadablePolicy_ClosesEverything()
     {
-        var scope = AccessScope.ForTarget(AccessTarget.HostKind, "lb-1");
+        var scope = AccessScope.ForTarget(TargetKindNames.Host, "lb-1");
 
         CreateMap(PolicyData.CreateDenyAll(Entries, "too new")).GetGrant(AccessPermission.View, scope).IsOpen.ShouldBeFalse();
     }

@@ -12,7 +12,7 @@ public sealed class InventoryHostValidatorTests
     [InlineData("user", "deploy", "_svc", "jane.doe@example.com", "a-b", "CORP\\ann", "corp.example\\ann.smith", "CORP+ann")]
     public void Validate_ValidField_ReturnsNoProblems(string field, params string[] texts)
     {
-        foreach (var text in texts) HostFieldDefinitions.Kind.Validate(CreateHostWithField(field, text)).ShouldBeEmpty(text);
+        foreach (var text in texts) HostFieldDefinitions.Schema.Validate(CreateHostWithField(field, text)).ShouldBeEmpty(text);
     }
 
     [Theory]
@@ -21,7 +21,8 @@ public sealed class InventoryHostValidatorTests
     [InlineData("name", "", "all", "a/b", "-a", "a b")]
     public void Validate_InvalidField_NamesField(string field, params string[] texts)
     {
-        foreach (var text in texts) HostFieldDefinitions.Kind.Validate(CreateHostWithField(field, text)).Select(p => p.Field).ShouldBe([field], text);
+        foreach (var text in texts)
+            HostFieldDefinitions.Schema.Validate(CreateHostWithField(field, text)).Select(p => p.Field).ShouldBe([field], text);
     }
 
     [Theory]
@@ -36,8 +37,8 @@ public sealed class InventoryHostValidatorTests
     {
         var host = CreateHostWithField("name", "web-1") with { LoginFrom = from, Certificate = true };
 
-        HostFieldDefinitions.Kind.Validate(host).Select(p => p.Field).ShouldBe(isValid ? [] : ["login_from"]);
-        HostFieldDefinitions.Kind.Validate(host with { Certificate = false }).First().Field.ShouldBe("login_from", "without a certificate it would mean nothing");
+        HostFieldDefinitions.Schema.Validate(host).Select(p => p.Field).ShouldBe(isValid ? [] : ["login_from"]);
+        HostFieldDefinitions.Schema.Validate(host with { Certificate = false }).First().Field.ShouldBe("login_from", "without a certificate it would mean nothing");
     }
 
     [Theory]
@@ -52,7 +53,7 @@ public sealed class InventoryHostValidatorTests
     [InlineData("", "comma-separated list")]
     public void Validate_KeyExchange_AcceptsOnlyStrongAlgorithms(string algorithms, string? problem)
     {
-        var problems = HostFieldDefinitions.Kind.Validate(CreateHostWithField("name", "web-1") with { KeyExchange = algorithms }).ToList();
+        var problems = HostFieldDefinitions.Schema.Validate(CreateHostWithField("name", "web-1") with { KeyExchange = algorithms }).ToList();
 
         problems.Select(p => p.Field).ShouldBe(problem is null ? [] : ["key_exchange"]);
         if (problem is not null) problems[0].Message.ShouldContain(problem);
@@ -63,8 +64,8 @@ public sealed class InventoryHostValidatorTests
     {
         var host = CreateHostWithField("name", "web-1") with { BecomeCredential = "cred-sudo" };
 
-        HostFieldDefinitions.Kind.Validate(host).ShouldBeEmpty();
-        HostFieldDefinitions.Kind.Validate(host with { BecomeMethod = BecomeMethod.Doas }).Single().Message.ShouldContain("nopass");
+        HostFieldDefinitions.Schema.Validate(host).ShouldBeEmpty();
+        HostFieldDefinitions.Schema.Validate(host with { BecomeMethod = BecomeMethod.Doas }).Single().Message.ShouldContain("nopass");
     }
 
     [Theory]

@@ -3,6 +3,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Runbooks.Tests.Notebooks;
@@ -101,7 +102,7 @@ public sealed class SharedTerminalPlanTests
             Profile = EnvironmentProfile.DevFlex,
             Policy = PolicyData.Default,
             SharedTerminal = terminal,
-            Hosts = SampleInventory.ForEnvironment(TargetEnvironment.Dev),
+            Inventory = TargetInventory.From(SampleInventory.ForEnvironment(TargetEnvironment.Dev)),
         });
     }
 }

@@ -2,6 +2,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
 
 namespace Cavra.Actors.Runbooks.Tests.Pages;
@@ -83,7 +84,7 @@ public sealed class MarkdownTerminalTests
             RunbookDigest = "digest",
             Profile = profile,
             Policy = PolicyData.Default,
-            Hosts = SampleInventory.ForEnvironment(TargetEnvironment.Dev),
+            Inventory = TargetInventory.From(SampleInventory.ForEnvironment(TargetEnvironment.Dev)),
         });
     }
 }

@@ -6,6 +6,7 @@ using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Host;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Runbooks.Tests.StepConnectors;
 
@@ -223,6 +224,7 @@ public sealed class SshConnectorTests
             HostKeys = [HostKey],
             Environment = TargetEnvironment.Dev,
         }).Select(host => change?.Invoke(host) ?? host).ToDictionary(host => host.Name, StringComparer.Ordinal);
-        return PlanCompiler.Compile(PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, stepFields: $"hosts: \"{hosts}\"") with { Hosts = inventory });
+        var request = PlanFixture.CreateRequest(EnvironmentProfile.DevFlex, stepFields: $"hosts: \"{hosts}\"");
+        return PlanCompiler.Compile(request with { Inventory = TargetInventory.From(inventory) });
     }
 }

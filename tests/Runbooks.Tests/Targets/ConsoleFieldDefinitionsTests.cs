@@ -20,12 +20,12 @@ public sealed class ConsoleFieldDefinitionsTests
     public void Definitions_EveryKind_AreCurrent()
     {
         string[] kinds =
-            [FormatKind(HostFieldDefinitions.Kind), FormatKind(KubeClusterFieldDefinitions.Kind), FormatKind(DatabaseFieldDefinitions.Kind)];
+            [FormatKind(HostFieldDefinitions.Schema), FormatKind(KubeClusterFieldDefinitions.Schema), FormatKind(DatabaseFieldDefinitions.Schema)];
 
         GeneratedDocument.CompareOrWrite("src/Console/src/targets/definitions.json", $"{{\n{string.Join(",\n", kinds)}\n}}\n").ShouldBeNull();
     }
 
-    private static string FormatKind<T>(TargetKind<T> kind)
+    private static string FormatKind<T>(TargetSchema<T> kind)
         where T : class, IInventoryTarget, IRegistryItem<T>
     {
         var lines = kind.WritableFields.Select(field => "    " + Describe(field, kind.CreateDefault("")).ToJsonString(LineOptions));

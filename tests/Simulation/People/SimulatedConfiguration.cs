@@ -1,13 +1,12 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Databases;
 using Cavra.Actors.Grains.Sessions;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Simulation;
 
@@ -50,9 +49,7 @@ internal sealed class SimulatedConfiguration
     {
         _run = run;
         Policy = PolicyDataProvider.Open(null, run.Time);
-        Registries = new(
-            Policy, new FixedDirectory<AcceptedPolicy>(), _hosts, new FixedDirectory<KubernetesCluster>(), new FixedDirectory<InventoryDatabase>(),
-            isShared: false);
+        Registries = new(Policy, new FixedDirectory<AcceptedPolicy>(), new([new InventorySource<InventoryHost>(_hosts)]), isShared: false);
         Apply(null);
     }
 

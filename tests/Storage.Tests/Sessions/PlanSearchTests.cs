@@ -28,7 +28,7 @@ public sealed class PlanSearchTests(StorageFixture fixture) : IClassFixture<Stor
         await AddRunAsync("uptime");
 
         (await ListAsync(new() { Text = text })).ShouldBe(isFound ? [run] : []);
-        (await ListAsync(new() { Database = text })).ShouldBeEmpty();
+        (await ListAsync(new() { Targets = [new("database", text)] })).ShouldBeEmpty();
     }
 
     [Theory]

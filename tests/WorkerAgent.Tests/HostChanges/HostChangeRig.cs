@@ -5,6 +5,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -73,7 +74,7 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
             RunbookDigest = "",
             Profile = EnvironmentProfile.ProdStandard,
             Policy = TeamPolicy,
-            Hosts = new Dictionary<string, InventoryHost> { [hostName] = host },
+            Inventory = TargetInventory.From(new Dictionary<string, InventoryHost> { [hostName] = host }),
         }).Plan!.Steps;
         _attempts.Clear();
         RunKey = $"{Interlocked.Increment(ref _runCount)}-0";

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Kubernetes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;

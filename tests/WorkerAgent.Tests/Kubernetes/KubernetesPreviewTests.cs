@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Kubernetes;
 using Cavra.Actors.WorkerAgent.Sandbox;

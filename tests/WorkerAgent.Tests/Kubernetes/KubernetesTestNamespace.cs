@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Kubernetes;
 using Cavra.Actors.WorkerAgent.Execution;

@@ -7,7 +7,7 @@ using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.People;
-using Cavra.Actors.Application.ReversibleChanges;
+using Cavra.Actors.Application.Previews;
 using Cavra.Actors.Application.SinglePerson;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Approvals;

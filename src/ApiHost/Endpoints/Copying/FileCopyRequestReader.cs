@@ -21,7 +21,7 @@ internal static class FileCopyRequestReader
         if ((upload ?? download) is not { } copy)
             return command;
         var field = upload is null ? "download" : "upload";
-        if (command is not { Text: "", Database: null, Cluster: null } || (upload is not null && download is not null))
+        if (command.Text.Length > 0 || command.ListNamedTargets().Any() || (upload is not null && download is not null))
             body.Fail(field, "cannot be combined with a command, a database, a cluster or another transfer");
         if (command.Hosts.IsEmpty)
             body.Fail("hosts", $"is required with '{field}'");

@@ -4,17 +4,11 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Credentials;
-using Cavra.Actors.Databases;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Databases;
-using Cavra.Actors.Runbooks.Hosts;
-using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Targets;
@@ -28,8 +22,7 @@ internal sealed record CredentialReference(string Kind, string Name);
 
 /// <summary>Handles <c>GET /api/v1/credentials/{id}/usage</c>, which shows what would stop working if a credential were removed.</summary>
 internal sealed class CredentialUsageEndpoints(
-    IRegistryDirectory<ImmutableArray<Credential>> credentials, IRegistryDirectory<InventoryHost> hosts, ISourceDirectory sources,
-    IRegistryDirectory<KubernetesCluster> clusters, IRegistryDirectory<InventoryDatabase> databases, IGrainFactory grains,
+    IRegistryDirectory<ImmutableArray<Credential>> credentials, InventoryDirectory inventory, ISourceDirectory sources, IGrainFactory grains,
     EnvironmentAuthorizer scope, AccessMapProvider access)
 {
     public void Map(IEndpointRouteBuilder routes) =>
@@ -56,9 +49,7 @@ internal sealed class CredentialUsageEndpoints(
         var map = await access.GetMapAsync(actor.Tenant);
         CredentialReference[] uses =
         [
-            .. ListTargets(HostFieldDefinitions.Kind, hosts, map, actor, id),
-            .. ListTargets(KubeClusterFieldDefinitions.Kind, clusters, map, actor, id),
-            .. ListTargets(DatabaseFieldDefinitions.Kind, databases, map, actor, id),
+            .. ListTargets(map, actor, id),
             .. sources.GetItems(actor.Tenant).Values.Where(s => s.Credential == id || s.KeyCredential == id)
                 .Select(s => new CredentialReference("repository", s.Name)),
             .. runbooks.Where(r => r.CredentialIds?.Contains(id) == true && map.CanRead(actor, r))
@@ -68,10 +59,8 @@ internal sealed class CredentialUsageEndpoints(
             context, () => Task.FromResult(PaginationHelper.CreatePage(uses, use => $"{use.Kind} {use.Name}", limit, cursor)));
     }
 
-    private IEnumerable<CredentialReference> ListTargets<T>(
-        TargetKind<T> kind, IRegistryDirectory<T> directory, AccessMap map, Actor actor, string id)
-        where T : class, IInventoryTarget, IRegistryItem<T> => directory.GetItems(actor.Tenant).Values
-        .Where(target => kind.ListCredentialIds(target).Contains(id, StringComparer.Ordinal) && scope.CanRead(actor, target.Environment))
+    private IEnumerable<CredentialReference> ListTargets(AccessMap map, Actor actor, string id) => inventory.GetSnapshot(actor.Tenant).ListAll()
+        .Where(target => TargetKinds.ListCredentialIds(target).Contains(id, StringComparer.Ordinal) && scope.CanRead(actor, target.Environment))
         .Where(target => map.CanRead(actor, target))
-        .Select(target => new CredentialReference(kind.Noun, target.Name));
+        .Select(target => new CredentialReference(target.Kind, target.Name));
 }

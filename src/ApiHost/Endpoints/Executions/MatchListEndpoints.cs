@@ -1,7 +1,7 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
-using Cavra.Actors.Application.ReversibleChanges;
+using Cavra.Actors.Application.Previews;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -8,6 +8,7 @@ using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Queries;

@@ -1,7 +1,7 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Endpoints.Investigations;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.Application.ReversibleChanges;
+using Cavra.Actors.Application.Undo;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 

@@ -40,6 +40,7 @@ internal sealed class SessionEndpoints(
         new("text", "Search the ticket, runbook ID, runbook title and requester for this text, and commands, targets, paths and tables for its words"),
         new("cluster", "Include only runs that target this Kubernetes cluster"),
         new("database", "Include only runs that target this database"),
+        new("target", "Include only runs that have this target of any kind, as KIND/NAME"),
         new("changes", "Include only runs that plan a change, to the host, cluster or database if one is given. The 30-day limit does not apply", Schema: QueryParameterDoc.BooleanSchema),
     ];
     private static readonly ApiError[] CreateErrorCodes =

@@ -6,14 +6,15 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Credentials;
-using Cavra.Actors.Application.ReversibleChanges;
 using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
@@ -205,11 +206,18 @@ internal sealed class SessionQueryHandler(
             : RunbookIds.Normalize(id),
         ParentId = query.GetInteger("parent_id", null, 1, long.MaxValue) is { } parent ? new SessionId(parent) : null,
         Host = query.ReadText("host"),
-        Cluster = query.ReadText("cluster"),
-        Database = query.ReadText("database"),
+        Targets = ReadTargets(query),
         OnlyChanges = query.GetBoolean("changes"),
         Until = query.GetTimestamp("until"),
         Text = query.ReadText("text"),
         Since = query.GetTimestamp("since"),
     };
+
+    private static List<TargetReference> ReadTargets(QueryParameterReader query)
+    {
+        var target = query.ReadText(TargetReference.Field);
+        if (target is not null && TargetReference.Parse(target) is null)
+            query.Fail(TargetReference.Field, "must be KIND/NAME, such as cluster/prod-eu");
+        return [.. TargetReference.FromFields(query.ReadText("cluster"), query.ReadText("database"), target)];
+    }
 }

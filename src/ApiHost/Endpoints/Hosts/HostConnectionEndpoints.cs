@@ -35,7 +35,7 @@ internal sealed class HostConnectionEndpoints(
 {
     private const int MaxHosts = 100;
 
-    private readonly TargetFinder<InventoryHost> _finder = new(HostFieldDefinitions.Kind, directory, scope);
+    private readonly TargetFinder<InventoryHost> _finder = new(HostFieldDefinitions.Schema, directory, scope);
 
     public void Map(IEndpointRouteBuilder routes)
     {

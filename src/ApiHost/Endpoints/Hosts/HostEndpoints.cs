@@ -12,6 +12,7 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
@@ -76,7 +77,7 @@ internal sealed class HostEndpoints(
         var map = await access.GetMapAsync(actor.Tenant);
         var selection = HostSelector.SelectHosts(selector!, directory.GetItems(actor.Tenant), environment.Value);
         if (selection.Hosts.FirstOrDefault(host => !map.CanRead(actor, host)) is { } hidden)
-            selection = new([], map.Check(actor, AccessPermission.RunCommands, AccessScope.ForTarget(AccessTarget.HostKind, hidden.Name))?.Detail);
+            selection = new([], map.Check(actor, AccessPermission.RunCommands, AccessScope.ForTarget(TargetKindNames.Host, hidden.Name))?.Detail);
         await ApiResponseWriter.WriteJsonAsync(
             context, StatusCodes.Status200OK, new HostSelectionAnswer([.. selection.Hosts.Select(h => h.Name)], selection.Problem));
     }

@@ -3,7 +3,6 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
@@ -23,8 +22,6 @@ internal sealed partial class AdHocCommandEndpoints
         ReadStandaloneRequest(body),
         body.Flag(CommandStreamNames.UseJoinedField, "Without 'ticket_id', use the only open investigation that you have joined in the targets' environment") == true);
 
-    private static bool HasTarget(AdHocCommand command) => command is not { Hosts.IsEmpty: true, Cluster: null, Database: null };
-
     private static string FormatTickets(List<Investigation> joined)
     {
         var text = string.Join(',', joined.Select(investigation => Uri.EscapeDataString(investigation.TicketId)));
@@ -36,7 +33,7 @@ internal sealed partial class AdHocCommandEndpoints
     {
         var joined = await service.ListJoinedAsync(actor, request.Environment, context.RequestAborted);
         var hasClearEnvironment = false;
-        if (joined.Count > 0 && request.Body.Command is { } command && command.GetAllCommands().Any(HasTarget))
+        if (joined.Count > 0 && request.Body.Command is { } command && command.GetAllCommands().Any(each => each.HasTargets))
         {
             var environments = await targets.FindEnvironmentsAsync(actor.Tenant, command, context.RequestAborted);
             joined.RemoveAll(investigation => !environments.Contains(InvestigationService.GetEnvironment(investigation)));

@@ -100,7 +100,7 @@ internal sealed partial class AdHocCommandEndpoints
     {
         var command = request.Body.Command;
         // Like a run, a command without targets defaults to dev. That guess must not fix the environment of a ticket's investigation.
-        var defaultsToDev = request.Ticket is null && command?.GetAllCommands().Any(HasTarget) == false;
+        var defaultsToDev = request.Ticket is null && command?.GetAllCommands().Any(each => each.HasTargets) == false;
         return new()
         {
             Actor = actor,

@@ -19,6 +19,7 @@ using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
@@ -45,6 +46,7 @@ internal sealed partial class AdHocCommandEndpoints(
         ApiError.RollbackRequired, ApiError.HostsInvalid, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
         ApiError.SecretInCommand, ApiError.CommandsRunning, ApiError.ClusterUpgrading, ApiError.TicketRequired,
         ApiError.DatabaseInvalid, ApiError.DatabaseForbidden, ApiError.NoSuchFile, ApiError.NeedsTerminal, ApiError.StateNotKept,
+        ApiError.TargetInvalid,
     ];
 
     /// <summary>The investigation or paused session that an ad hoc command belongs to.</summary>
@@ -53,8 +55,8 @@ internal sealed partial class AdHocCommandEndpoints(
     {
         public bool IsPausedSession => !SessionHosts.IsDefault;
 
-        /// <summary>The Kubernetes clusters of the investigation or paused session.</summary>
-        public ImmutableArray<string> Clusters { get; init; } = [];
+        /// <summary>The targets of the paused session, apart from hosts.</summary>
+        public ImmutableArray<TargetReference> Targets { get; init; } = [];
 
         /// <summary>The investigation. Null if the parent is a paused session.</summary>
         public StoredInvestigation? Stored { get; init; }
@@ -124,6 +126,8 @@ internal sealed partial class AdHocCommandEndpoints(
             body.Fail("cluster", "cannot be combined with 'runbook_id', because a runbook selects its own cluster and namespace");
         if (runbookId is not null && command is not { Database: null, MaxRows: null })
             body.Fail("database", "cannot be combined with 'runbook_id', because a runbook selects its own database and limits");
+        if (runbookId is not null && command.Target is not null)
+            body.Fail(TargetReference.Field, "cannot be combined with 'runbook_id', because a runbook selects its own targets");
         var blockId = body.ReadName(
             "block", "The ID of the notebook block that the command is for. The command then runs in the block's shell, with the variables and "
                 + "working directory of earlier blocks", MaxNameLength);
@@ -159,6 +163,7 @@ internal sealed partial class AdHocCommandEndpoints(
                 "cluster", "The Kubernetes cluster that kubectl, oc and helm use (default: the cluster of the investigation or run)", MaxNameLength),
             Namespace = body.ReadName("namespace", "The default Kubernetes namespace. The command cannot change anything outside this namespace", MaxNameLength),
             Database = body.ReadName("database", "The database that receives the command and its rollback as SQL", MaxNameLength),
+            Target = body.ReadName(TargetReference.Field, "An inventory target that is no host, cluster or database, as KIND/NAME", TargetReference.MaxLength),
             MaxRows = body.ReadInt32("max_rows", "The number of rows that the SQL can change. If it changes more, nothing is committed", 0, int.MaxValue),
             Cwd = body.ReadString("cwd", "The absolute path of the directory on the hosts in which the command starts", MaxPathLength),
             Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
@@ -253,12 +258,12 @@ internal sealed partial class AdHocCommandEndpoints(
     private async ValueTask<PlanRequest?> BuildPlanRequestOrWriteProblemAsync(
         HttpContext context, Actor actor, CommandParent parent, CommandRequestBody request, bool isPreview)
     {
-        var command = parent.IsPausedSession ? request.Command : request.Command?.WithDefaultCluster(parent.Clusters.FirstOrDefault());
+        var command = parent.IsPausedSession ? request.Command : request.Command?.WithDefaultCluster(parent.Stored?.Investigation.Cluster);
         if (command is not null)
         {
             var prepared = (parent.Stored, request.BlockId) switch
             {
-                (null, null) => PausedSessionCommandRules.RestrictToTargets(command, parent.SessionHosts, parent.Clusters),
+                (null, null) => PausedSessionCommandRules.RestrictToTargets(command, parent.SessionHosts, parent.Targets),
                 (null, _) => EditResult<AdHocCommand>.ForInvalidField("block", "is allowed only in an investigation"),
                 (_, null) => new(command),
                 var (stored, blockId) => await notebooks.AttachBlockAsync(
@@ -323,11 +328,7 @@ internal sealed partial class AdHocCommandEndpoints(
     private static CommandParent ToParent(StoredInvestigation stored)
     {
         var investigation = stored.Investigation;
-        return new(investigation.InvestigationId, investigation.TicketId, investigation.EnvironmentProfile, default)
-        {
-            Clusters = investigation.Cluster is { } cluster ? [cluster] : [],
-            Stored = stored,
-        };
+        return new(investigation.InvestigationId, investigation.TicketId, investigation.EnvironmentProfile, default) { Stored = stored };
     }
 
     private async ValueTask<CommandParent?> FindPausedSessionParentAsync(HttpContext context, bool isStarting)
@@ -337,7 +338,7 @@ internal sealed partial class AdHocCommandEndpoints(
         if (PausedSessionCommandRules.RefuseUnlessPaused(session) is not { } refusal)
             return new(session.SessionId, session.TicketId, session.EnvironmentProfile, PausedSessionCommandRules.ListHosts(session))
             {
-                Clusters = PausedSessionCommandRules.ListClusters(session),
+                Targets = PausedSessionCommandRules.ListNamedTargets(session),
             };
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return null;

@@ -20,7 +20,7 @@ internal sealed class TargetEndpoints<T>(
     public static QueryParameterDoc EnvironmentParameter =>
         new("environment", "Filter by environment", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All));
 
-    public TargetFinder<T> Finder { get; } = new(editor.Kind, directory, scope);
+    public TargetFinder<T> Finder { get; } = new(editor.Schema, directory, scope);
 
     /// <summary>Maps the routes, and returns their group for the kind's other routes.</summary>
     public RouteGroupBuilder Map(IEndpointRouteBuilder routes)
@@ -35,7 +35,7 @@ internal sealed class TargetEndpoints<T>(
         group.MapGet("/{id}", GetAsync, new RouteDoc($"Get a {options.Noun}") { ResponseType = typeof(T) });
         group.MapTypedPut("/{id}", PutAsync, new RouteDoc($"Create or replace a {options.Noun}")
         {
-            Body = new(options.RequestName, body => TargetRequestReader.Read(editor.Kind, "", body)),
+            Body = new(options.RequestName, body => TargetRequestReader.Read(editor.Schema, "", body)),
             BodyExample = options.BodyExample,
             ErrorCodes = [.. options.PutErrorCodes, ApiError.SecondAdminRequired],
         }).RequireAuthorization(AccessPolicies.Admin);
@@ -70,7 +70,7 @@ internal sealed class TargetEndpoints<T>(
         await NamedResourceHelper.RefreshIfMissingAsync(context, directory);
         var target = Finder.FindCached(context);
         if (target is null || !await scope.RejectIfOutOfScopeAsync(context, target.Environment))
-            await NamedResourceHelper.WriteItemOrNotFoundAsync(context, target, editor.Kind.Noun);
+            await NamedResourceHelper.WriteItemOrNotFoundAsync(context, target, editor.Schema.Noun);
     }
 
     private async Task<ApiResult<T>> PutAsync(HttpContext context)
@@ -78,7 +78,7 @@ internal sealed class TargetEndpoints<T>(
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null)
             return ApiResult<T>.ProblemWritten;
-        var (target, version) = TargetRequestReader.Read(editor.Kind, NamedResourceHelper.GetResourceName(context), body);
+        var (target, version) = TargetRequestReader.Read(editor.Schema, NamedResourceHelper.GetResourceName(context), body);
         if (!await body.ValidateOrWriteProblemAsync(context))
             return ApiResult<T>.ProblemWritten;
         var edit = await editor.PutAsync(target, NamedResourceHelper.GetAuthor(context, version));

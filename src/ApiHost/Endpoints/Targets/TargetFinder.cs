@@ -8,7 +8,7 @@ using Cavra.Actors.Targets;
 namespace Cavra.Actors.ApiHost.Endpoints.Targets;
 
 /// <summary>Finds the target that a request's route names.</summary>
-internal sealed class TargetFinder<T>(TargetKind<T> kind, IRegistryDirectory<T> directory, EnvironmentAuthorizer scope)
+internal sealed class TargetFinder<T>(TargetSchema<T> kind, IRegistryDirectory<T> directory, EnvironmentAuthorizer scope)
     where T : class, IInventoryTarget, IRegistryItem<T>
 {
     /// <summary>Returns the target from this server's cache, whatever its environment.</summary>

@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Targets;
 internal static class TargetRequestReader
 {
     /// <summary>Returns the target and the version that the request expects to replace. Errors are added to <paramref name="body"/>.</summary>
-    public static (T Target, long? Version) Read<T>(TargetKind<T> kind, string name, JsonBody body)
+    public static (T Target, long? Version) Read<T>(TargetSchema<T> kind, string name, JsonBody body)
         where T : class, IInventoryTarget, IRegistryItem<T>
     {
         var values = new Dictionary<string, object>(StringComparer.Ordinal);

@@ -12,6 +12,7 @@ using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Schedules;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Teams;
@@ -32,9 +33,9 @@ internal sealed class TeamAccessGuard(
         [RunCollection] = (guard, request) => guard.CheckRunAsync(request),
         ["/api/v1/investigations"] = (guard, request) => guard.CheckInvestigationAsync(request),
         ["/api/v1/runbooks"] = (guard, request) => guard.CheckRunbookAsync(request),
-        ["/api/v1/hosts"] = (guard, request) => guard.CheckTargetAsync(request, AccessTarget.HostKind),
-        ["/api/v1/kube-clusters"] = (guard, request) => guard.CheckTargetAsync(request, AccessTarget.ClusterKind),
-        ["/api/v1/databases"] = (guard, request) => guard.CheckTargetAsync(request, AccessTarget.DatabaseKind),
+        ["/api/v1/hosts"] = (guard, request) => guard.CheckTargetAsync(request, TargetKindNames.Host),
+        ["/api/v1/kube-clusters"] = (guard, request) => guard.CheckTargetAsync(request, TargetKindNames.Cluster),
+        ["/api/v1/databases"] = (guard, request) => guard.CheckTargetAsync(request, TargetKindNames.Database),
         ["/api/v1/schedules"] = (guard, request) => guard.CheckScheduleAsync(request),
         ["/api/v1/hooks"] = (guard, request) => guard.CheckHookAsync(request),
     };

@@ -40,17 +40,7 @@ public sealed record AccessScope(ImmutableArray<string> Runbooks, ImmutableArray
         var runbooks = plan.Steps.Where(step => !step.SourceRunbooks.IsDefault).SelectMany(step => step.SourceRunbooks)
             .Select(source => source.RunbookId).Prepend(plan.RunbookId)
             .Where(id => id is not (AdHocCommand.RunbookId or PlannedUndo.RunbookId));
-        var targets = plan.Steps.SelectMany(ListTargets).Distinct().Select(target => AccessTarget.CreateKey(target.Kind, target.Name));
+        var targets = plan.Steps.SelectMany(step => step.ListTargets()).DistinctBy(target => (target.Kind, target.Name)).Select(target => target.Key);
         return new([.. runbooks.Distinct(StringComparer.Ordinal)], [.. targets.Order(StringComparer.Ordinal)]) { PrivateTo = plan.PrivateTo };
-    }
-
-    private static IEnumerable<(string Kind, string Name)> ListTargets(PlannedStep step)
-    {
-        foreach (var host in step.AllHosts)
-            yield return (AccessTarget.HostKind, host.Name);
-        if (step.Cluster is { } cluster)
-            yield return (AccessTarget.ClusterKind, cluster.Name);
-        if (step.Database is { } database)
-            yield return (AccessTarget.DatabaseKind, database.Name);
     }
 }

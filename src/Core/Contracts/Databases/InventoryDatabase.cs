@@ -79,6 +79,11 @@ public sealed record InventoryDatabase : IInventoryTarget, IRegistryItem<Invento
     [JsonIgnore]
     public TenantId Tenant { get; init; }
 
+    string IInventoryTarget.Kind => TargetKindNames.Database;
+
+    /// <inheritdoc/>
+    public ImmutableArray<string> ListIdentities() => [$"{Url} {JumpHost}"];
+
     /// <inheritdoc/>
     public InventoryDatabase WithUpdateMetadata(TenantId tenant, long version, DateTimeOffset at, string by) =>
         this with { Tenant = tenant, Version = version, UpdatedAt = at, UpdatedBy = by };

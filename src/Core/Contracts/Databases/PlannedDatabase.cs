@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Databases;
 
@@ -108,6 +109,8 @@ public sealed record PlannedDatabase
         HostKeys = [],
         Jump = Jump,
     };
+
+    public StepTarget ToStepTarget() => new(TargetKindNames.Database, Name, Labels, () => this);
 }
 
 /// <summary>A database user.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grants;
@@ -68,7 +69,7 @@ public sealed record GrantScope
         { Runs.Bounds.Timing: { } timing } => $"runs of {Runs.RunbookId} by {Holder} {DescribeTargets()} ({timing}; at most {Runs.FormatLimit()})",
         { Runs: not null } => $"runs of {Runs.RunbookId} by {Holder} {DescribeTargets()} (at most {Runs.FormatLimit()})",
         { Ticket.Command: { } command } => $"`{command}` by {Holder}{DescribeAgents()} {DescribeTargets()}, for {Ticket.TicketId}",
-        { Ticket: not null } when Ticket.Targets.All(target => target.Kind == Access.AccessTarget.ClusterKind) && !Ticket.Targets.IsEmpty =>
+        { Ticket: not null } when Ticket.Targets.All(target => target.Kind == TargetKindNames.Cluster) && !Ticket.Targets.IsEmpty =>
             $"reads by {Holder}{DescribeAgents()} {DescribeTargets()}",
         { Ticket: not null } => $"reads by {Holder}{DescribeAgents()} {DescribeTargets()}, and for {Ticket.TicketId} {Describe(Ticket.Targets)}",
         _ => $"reads by {Holder} {DescribeTargets()}",

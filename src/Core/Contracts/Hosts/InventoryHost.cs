@@ -85,6 +85,15 @@ public sealed record InventoryHost : IInventoryTarget, IRegistryItem<InventoryHo
     [JsonIgnore]
     public TenantId Tenant { get; init; }
 
+    string IInventoryTarget.Kind => TargetKindNames.Host;
+
+    /// <inheritdoc/>
+    public ImmutableArray<string> ListIdentities() =>
+        [string.Create(CultureInfo.InvariantCulture, $"{Address.ToLowerInvariant()} {Port} {JumpHost}"), .. HostKeyFingerprints];
+
+    /// <summary>Lists only the host keys, because another machine can get the address.</summary>
+    public ImmutableArray<string> ListLastingIdentities() => HostKeyFingerprints;
+
     /// <inheritdoc/>
     public InventoryHost WithUpdateMetadata(TenantId tenant, long version, DateTimeOffset at, string by) =>
         this with { Tenant = tenant, Version = version, UpdatedAt = at, UpdatedBy = by };

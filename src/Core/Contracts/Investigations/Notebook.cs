@@ -100,6 +100,9 @@ public sealed record CommandBlock
     /// <summary>The limit from a SQL block's <c>-- max_rows:</c> comment.</summary>
     public int? MaxRows { get; init; }
 
+    /// <summary>The target from the block's <c># target:</c> comment, which the server adds to the block's command.</summary>
+    [JsonIgnore] public string? Target { get; init; }
+
     /// <summary>Whether the page asks for a lockout guard, which the server then adds to the block's command.</summary>
     [JsonIgnore] public bool IsGuarded { get; init; }
 

@@ -70,6 +70,11 @@ public sealed record KubernetesCluster : IInventoryTarget, IRegistryItem<Kuberne
     [JsonIgnore]
     public TenantId Tenant { get; init; }
 
+    string IInventoryTarget.Kind => TargetKindNames.Cluster;
+
+    /// <inheritdoc/>
+    public ImmutableArray<string> ListIdentities() => [$"{Server} {Credential ?? Name}"];
+
     /// <inheritdoc/>
     public KubernetesCluster WithUpdateMetadata(TenantId tenant, long version, DateTimeOffset at, string by) =>
         this with { Tenant = tenant, Version = version, UpdatedAt = at, UpdatedBy = by };

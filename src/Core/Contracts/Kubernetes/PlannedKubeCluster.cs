@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Kubernetes;
 
@@ -84,4 +85,6 @@ public sealed record PlannedKubeCluster
     /// <summary>Whether the command deletes one named pod, which needs one approval if its Deployment has another ready replica.</summary>
     [Id(783), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool DeletesReplica { get; init; }
+
+    public StepTarget ToStepTarget() => new(TargetKindNames.Cluster, Name, Labels, () => this);
 }

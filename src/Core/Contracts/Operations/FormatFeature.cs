@@ -169,6 +169,7 @@ public static class FormatFeature
     public const int GitResetsAndSubmodules = FormatLevel.Twelfth;
     public const int PullChecks = FormatLevel.Twelfth;
     public const int RepeatedOccurrences = FormatLevel.Twelfth;
+    public const int SharedTargetField = FormatLevel.Twelfth;
     public const int SqlSecrets = FormatLevel.Twelfth;
     public const int UndoOfDiscardedGitChanges = FormatLevel.Twelfth;
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Queries;
 
@@ -135,8 +136,9 @@ public sealed record SessionFilter
     public DateTimeOffset? Since { get; init; }
     public int Limit { get; init; } = 50;
     public string? Cursor { get; init; }
-    public string? Cluster { get; init; }
-    public string? Database { get; init; }
+
+    /// <summary>Matches only sessions whose plan has all of these targets.</summary>
+    public IReadOnlyList<TargetReference> Targets { get; init; } = [];
 
     /// <summary>Matches only sessions whose plan changes something, or changes the targets that the filter names.</summary>
     public bool OnlyChanges { get; init; }

@@ -5,12 +5,16 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Registries;
 
-/// <summary>An item that is stored by name in a tenant's registry, such as a host, a service account or a webhook.</summary>
-public interface IRegistryItem<out T> : IVersioned
+/// <summary>Something that a tenant refers to by name.</summary>
+public interface INamedItem
 {
-    /// <summary>The item's name, unique within the tenant.</summary>
+    /// <summary>The item's name, unique among the tenant's items of its type.</summary>
     string Name { get; }
+}
 
+/// <summary>An item that is stored by name in a tenant's registry, such as a host, a service account or a webhook.</summary>
+public interface IRegistryItem<out T> : INamedItem, IVersioned
+{
     /// <summary>When the item was last updated.</summary>
     DateTimeOffset UpdatedAt { get; }
 

@@ -1,4 +1,6 @@
+using System.Text.Json.Serialization;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Runbooks;
 
@@ -83,6 +85,9 @@ public sealed record AdHocCommand(string Text)
     [Id(130)]
     public string? Database { get; init; }
 
+    /// <summary>The command's target as <c>KIND/NAME</c>, if its kind has no field of its own.</summary>
+    [Id(900)] public string? Target { get; init; }
+
     /// <summary>The number of rows that the SQL can change at most.</summary>
     [Id(131)]
     public int? MaxRows { get; init; }
@@ -112,10 +117,16 @@ public sealed record AdHocCommand(string Text)
     /// <summary>Whether the requester decides what happens after one of the commands has failed.</summary>
     [Id(551)] public bool PausesOnFailure { get; init; }
 
+    /// <summary>Whether the command names hosts or any other target.</summary>
+    [JsonIgnore] public bool HasTargets => !Hosts.IsDefaultOrEmpty || (Cluster ?? Database ?? Target) is not null;
+
+    /// <summary>Lists the targets that the command names, apart from its hosts.</summary>
+    public IEnumerable<TargetReference> ListNamedTargets() => TargetReference.FromFields(Cluster, Database, Target);
+
     /// <summary>Returns this command with a cluster for itself and each follow-up command that names no target.</summary>
     public AdHocCommand WithDefaultCluster(string? cluster) => this with
     {
-        Cluster = Cluster ?? (Hosts.IsDefaultOrEmpty && Database is null ? cluster : null),
+        Cluster = HasTargets ? Cluster : cluster,
         Then = Then.IsDefaultOrEmpty ? Then : [.. Then.Select(command => command.WithDefaultCluster(cluster))],
     };
 
@@ -139,6 +150,7 @@ public sealed record AdHocCommand(string Text)
         if (Namespace is not null) inputs["namespace"] = ToJsonString(Namespace);
         if (DefaultNamespace is not null) inputs["default_namespace"] = ToJsonString(DefaultNamespace);
         if (Database is not null) inputs["database"] = ToJsonString(Database);
+        if (Target is not null) inputs[TargetReference.Field] = ToJsonString(Target);
         if (MaxRows is { } maxRows) inputs["max_rows"] = maxRows.ToString(CultureInfo.InvariantCulture);
         if (!Hosts.IsDefaultOrEmpty) inputs["hosts"] = $"[{string.Join(',', Hosts.Select(ToJsonString))}]";
         if (Block is not null) (inputs[NotebookBlockRef.IdInput], inputs["shell"]) = (ToJsonString(Block.Id), ToJsonString(Block.Shell));

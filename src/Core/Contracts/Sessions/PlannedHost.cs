@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Sessions;
 
@@ -81,6 +82,12 @@ public sealed record PlannedHost
                 yield return hop;
         }
     }
+
+    /// <summary>The digest omits the sudo password, because a grant is for the command whether or not its sudo gets one.</summary>
+    public StepTarget ToStepTarget() => new(TargetKindNames.Host, Name, Labels, () => WithoutSegments() with { SudoCredential = null });
+
+    /// <summary>The host keys identify a host from any network.</summary>
+    private PlannedHost WithoutSegments() => this with { NetworkSegment = null, Jump = Jump?.WithoutSegments() };
 }
 
 /// <summary>How a step rolls out across its hosts.</summary>

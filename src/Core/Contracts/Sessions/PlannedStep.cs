@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Sessions;
 
@@ -254,6 +255,12 @@ public sealed record PlannedStep
     [Id(130), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedDatabase? Database { get; init; }
 
+    /// <summary>The step's target, if its kind has no field of its own. Otherwise null.</summary>
+    [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedTarget? Target { get; init; }
+
+    /// <summary>Whether the plan has a copy of inventory entries for the step, which can become outdated.</summary>
+    [JsonIgnore] public bool HasTargets => !AllHosts.IsEmpty || FindSingleTarget() is not null;
+
     /// <summary>The files and services of an automatic preview or rollback on hosts. Null for other steps.</summary>
     [Id(120), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedHostChange? HostChange { get; init; }
 
@@ -307,6 +314,18 @@ public sealed record PlannedStep
 
     /// <summary>The other runbooks whose requirements apply to the step, because it is included from them or undoes them. Default: none.</summary>
     [Id(175), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<SourceRunbook> SourceRunbooks { get; init; }
+
+    /// <summary>Lists the step's targets, whichever fields hold them. Free-form <see cref="Targets"/> are only the names of locks.</summary>
+    public IEnumerable<StepTarget> ListTargets()
+    {
+        foreach (var host in AllHosts)
+            yield return host.ToStepTarget();
+        if (FindSingleTarget() is { } target)
+            yield return target;
+    }
+
+    /// <summary>Returns the target of a step that does not run on hosts, or null. Only hosts come in groups.</summary>
+    public StepTarget? FindSingleTarget() => Cluster?.ToStepTarget() ?? Database?.ToStepTarget() ?? Target?.ToStepTarget();
 
     /// <summary>Returns the first step that this automatic preview belongs to, or null if it is none.</summary>
     public PlannedStep? FindPreviewed(IEnumerable<PlannedStep> plan) =>

@@ -5,6 +5,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Sessions;
 
@@ -347,6 +348,9 @@ public sealed record StepView
     /// <summary>The database whose groups can see the step's result. Not included in API responses.</summary>
     [Id(130), JsonIgnore]
     public PlannedDatabase? Database { get; init; }
+
+    /// <summary>The step's target, if it is no host, cluster or database.</summary>
+    [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public TargetReference? Target { get; init; }
 }
 
 /// <summary>The execution settings of a command.</summary>

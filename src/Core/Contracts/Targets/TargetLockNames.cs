@@ -11,6 +11,8 @@ public static class TargetLockNames
     public const string HostPrefix = "host:";
     private const string ClusterPrefix = "kube:";
 
+    public static string ForTarget(PlannedTarget target) => $"{target.Kind}:{target.Name}";
+
     public static string ForHost(string name) => HostPrefix + name;
 
     /// <summary>Returns the locks that cover everything that a step can change in its cluster.</summary>

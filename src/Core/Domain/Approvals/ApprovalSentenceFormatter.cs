@@ -3,6 +3,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Approvals;
@@ -66,8 +67,9 @@ internal static class ApprovalSentenceFormatter
         var hosts = steps.SelectMany(step => step.AllHosts).Distinct(StringComparer.Ordinal).ToList();
         var others = steps.Where(step => !step.Fields.IsDefault)
             .SelectMany(step => step.Fields)
-            .Where(field => field.Name is "database" or "cluster")
-            .Select(field => $"{field.Name} {field.Value.Split()[0]}")
+            .Select(TargetReference.FromDisplayedField)
+            .OfType<TargetReference>()
+            .Select(target => $"{target.Kind} {target.Name}")
             .Distinct(StringComparer.Ordinal);
         return hosts.Count > 1 ? [$"{hosts.Count} hosts", .. others] : [.. hosts, .. others];
     }

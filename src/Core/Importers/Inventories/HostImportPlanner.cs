@@ -70,12 +70,12 @@ public sealed class HostImportPlanner
 
         var host = MergeHost(existing, listed);
         if (host is null) return;
-        var problems = HostFieldDefinitions.Kind.Validate(host).ToList();
+        var problems = HostFieldDefinitions.Schema.Validate(host).ToList();
         foreach (var (field, message) in problems) AddProblem(listed, $"{field} {message}.");
         if (problems.Count > 0) return;
         _after[host.Name] = host;
         if (existing is null) _added.Add(host);
-        else if (HostFieldDefinitions.Kind.ListChangedFields(existing, host) is { IsEmpty: false } fields) _changed.Add(new(host, fields));
+        else if (HostFieldDefinitions.Schema.ListChangedFields(existing, host) is { IsEmpty: false } fields) _changed.Add(new(host, fields));
         else _unchangedCount++;
     }
 
@@ -99,7 +99,7 @@ public sealed class HostImportPlanner
         if (environment is null || user is null) return null;
         var keyExchange = listed.KeyExchange ?? _options.KeyExchange ?? existing?.KeyExchange;
         // A setting that files cannot express keeps its value.
-        return (existing ?? HostFieldDefinitions.Kind.CreateDefault(listed.Name)) with
+        return (existing ?? HostFieldDefinitions.Schema.CreateDefault(listed.Name)) with
         {
             Address = listed.Address ?? listed.Name,
             Port = listed.Port ?? 22,

@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy.Cases;
 
@@ -78,7 +79,8 @@ public sealed class PolicyCase
             RunbookDigest = "",
             Profile = profile,
             Policy = data,
-            Hosts = _hosts.ToImmutableDictionary(h => h.Key, h => h.Value with { Environment = environment }, StringComparer.Ordinal),
+            Inventory = TargetInventory.From(
+                _hosts.ToImmutableDictionary(h => h.Key, h => h.Value with { Environment = environment }, StringComparer.Ordinal)),
         };
         var findings = PlanCompiler.Compile(request).Plan is { } plan
             ? PlanRequirementChecker.EvaluatePlan(

@@ -38,7 +38,8 @@ internal sealed class EmergencyScope(EmergencyRule rule, PolicyData data, Sessio
         var addresses = AffectedHostResolver.ListForStep(plan, step)
             .SelectMany(name => new[] { name, change.Inventory.GetValueOrDefault(name)?.Address })
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
-        return addresses.Count > 0 && step.Database is null && (step.Cluster is null || !isMutating)
+        var isOnlyReadingCluster = step.Cluster is not null && !isMutating;
+        return addresses.Count > 0 && (!step.HasTargets || isOnlyReadingCluster)
             && (step.Network.IsDefaultOrEmpty ? !isMutating : step.Network.All(entry => addresses.Contains(ParseHostName(entry))));
     }
 

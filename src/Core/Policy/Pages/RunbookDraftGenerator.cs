@@ -9,6 +9,7 @@ using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using static Cavra.Actors.Policy.Pages.DraftText;
 
 namespace Cavra.Actors.Policy.Pages;
@@ -29,6 +30,9 @@ public sealed record DraftCommand(string? Text, ImmutableArray<string> Hosts)
 
     /// <summary>The database that received the command as SQL.</summary>
     public string? Database { get; init; }
+
+    /// <inheritdoc cref="AdHocCommand.Target"/>
+    public string? Target { get; init; }
 
     /// <summary>The number of rows that the SQL was allowed to change.</summary>
     public string? MaxRows { get; init; }
@@ -279,7 +283,7 @@ public static partial class RunbookDraftGenerator
         (string Name, string? Value)[] fields =
         [
             ("database", command.Database), ("cluster", command.Cluster), ("namespace", command.Namespace), ("become", command.Become),
-            ("cwd", command.Cwd), ("timeout", command.Timeout),
+            (TargetReference.Field, command.Target), ("cwd", command.Cwd), ("timeout", command.Timeout),
         ];
         foreach (var (name, value) in fields.Where(f => f.Value is not null))
             yield return $"# {name}: {FormatYaml(value!)}";

@@ -1,5 +1,5 @@
+using Cavra.Actors.Digests;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Runbooks.Digests;
 
 namespace Cavra.Actors.Policy.Plans;
 

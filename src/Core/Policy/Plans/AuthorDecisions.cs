@@ -1,7 +1,7 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -64,8 +64,8 @@ public static class AuthorDecisions
     {
         if (step is not { Rollback: null, Irreversible: false, Ask: null, IsCheck: false })
             return false;
-        if (ChangeKindRegistry.FindForStep(step)?.AppearsToChange(step) is { } isChange)
-            return isChange;
+        if (DatabaseStepFields.HasSql(step))
+            return RowChangeDetector.IsRowChange(step);
         return StepConnectorRegistry.FindByName(step.Connector) is { SupportsScripts: true } connector
             && !ReadOnlyStepAnalyzer.AppearsReadOnly(step.Command, PolicyData.Default, connector.RequiresHosts);
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -12,13 +13,13 @@ internal static class AutomaticRollbackRule
 {
     private const string AllowedRule = "rollback.auto";
 
-    public static PolicyDecision Evaluate(PlannedStep step, ChangeKind kind, CompileRequest request)
+    public static PolicyDecision Evaluate(PlannedStep step, IUndoRules rules, CompileRequest request)
     {
         var action = PolicyQuestion.ForStep(step, request.Profile).AnalyzeCommand(request.Policy).Commands
-            .Select(kind.FindIrreversibleAction).FirstOrDefault(found => found is not null);
+            .Select(rules.FindIrreversibleAction).FirstOrDefault(found => found is not null);
         var hit = action is null
-            ? new RuleHit(AllowedRule, $"Allowed: the rollback restores only the {kind.ObjectsName} that the step changed.")
-            : new RuleHit(ChangeKind.IrreversibleRuleId,
+            ? new RuleHit(AllowedRule, $"Allowed: the rollback restores only the {rules.ObjectsName} that the step changed.")
+            : new RuleHit(AutomaticRollback.IrreversibleRuleId,
                 $"'rollback: auto' cannot undo '{action}'. Write a rollback command instead, or set 'irreversible: true'.");
         var verdict = action is null ? Verdict.Allow : Verdict.Deny;
         return new() { Verdict = verdict, Rules = [hit], Reason = hit.Reason, Revision = request.Policy.DecisionRevision };

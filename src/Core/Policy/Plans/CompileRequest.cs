@@ -1,14 +1,15 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Digests;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Policy.Emergencies;
+using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -1,22 +1,19 @@
-using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
-/// Finds the only environment in which a runbook can run. An environment is ruled out only if a step that always runs has no hosts or no
-/// cluster there, so that a doubt leads to a question and never to a run in the wrong place.
+/// Finds the only environment in which a runbook can run. An environment is ruled out only if a step that always runs lacks its
+/// targets there, so that a doubt leads to a question and never to a run in the wrong place.
 /// </summary>
-public sealed class EnvironmentInferrer(
-    IReadOnlyDictionary<string, InventoryHost> hosts, IReadOnlyDictionary<string, KubernetesCluster> clusters,
-    IReadOnlyDictionary<string, InventoryDatabase> databases, IReadOnlyDictionary<string, long> fileSizes)
+public sealed class EnvironmentInferrer(TargetInventory inventory, IReadOnlyDictionary<string, long> fileSizes)
 {
     /// <summary>Returns the environment, or else a refusal that lists the choices.</summary>
     public (TargetEnvironment? Environment, Refusal? Refusal) Infer(Runbook runbook, PlanRequest request)
@@ -43,10 +40,10 @@ public sealed class EnvironmentInferrer(
         var inputs = InputValueValidator.ValidateInputs(runbook.Inputs, request.InputsJson, fileSizes, runbook.Arguments);
         var steps = runbook.EnumerateAllSteps().Select(s => s.Step).Where(step => step.When is null).ToList();
         return Resolve(steps.Select(step => step.Wave?.Hosts ?? step.Hosts)).All(selector => HasHosts(selector, environment))
-            && Resolve(steps.Select(step => step.Cluster).OfType<string>().Select(ImmutableArray.Create))
-                .All(name => clusters.GetValueOrDefault(name)?.Environment == environment)
-            && Resolve(steps.Select(step => step.Database).OfType<string>().Select(ImmutableArray.Create))
-                .All(name => databases.GetValueOrDefault(name)?.Environment == environment);
+            && steps.SelectMany(step => step.ListNamedTargets()).Distinct().All(HasTarget);
+
+        bool HasTarget(TargetReference target) =>
+            Resolve([[target.Name]]).All(name => inventory.Find(target.Kind, name)?.Environment == environment);
 
         // Skips the targets whose values are not known yet.
         IEnumerable<string> Resolve(IEnumerable<ImmutableArray<string>> targets) => targets
@@ -55,16 +52,18 @@ public sealed class EnvironmentInferrer(
             .Select(terms => string.Join(", ", InputSubstitution.SubstituteInputs(terms, inputs.Values))).Distinct(StringComparer.Ordinal);
     }
 
-    private bool HasHosts(string selector, TargetEnvironment environment) => HostSelector.SelectHosts(selector, hosts, environment).HasMatches;
+    private bool HasHosts(string selector, TargetEnvironment environment) =>
+        HostSelector.SelectHosts(selector, inventory.Get<InventoryHost>(), environment).HasMatches;
 
-    /// <summary>Returns the environment that has most of the command's targets, or else the most hosts and clusters.</summary>
+    /// <summary>Returns the environment that has most of the command's targets, or else the most targets of the same kinds.</summary>
     private TargetEnvironment FindClosest(AdHocCommand command, List<TargetEnvironment> candidates)
     {
         var names = command.GetAllCommands().SelectMany(c => c.Hosts).SelectMany(term => term.Split(',', StringSplitOptions.TrimEntries)).ToList();
+        var hosts = inventory.Get<InventoryHost>();
+        var kinds = command.ListNamedTargets().Select(target => target.Kind).ToList();
         return candidates.MaxBy(environment => (
             names.Count(name => hosts.GetValueOrDefault(name)?.Environment == environment),
-            command.Cluster is null ? 0 : clusters.Values.Count(cluster => cluster.Environment == environment),
-            command.Database is null ? 0 : databases.Values.Count(database => database.Environment == environment),
+            inventory.ListAll().Count(target => target.Environment == environment && kinds.Contains(target.Kind)),
             hosts.Values.Count(host => host.Environment == environment)));
     }
 }

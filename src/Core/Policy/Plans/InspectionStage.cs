@@ -3,7 +3,8 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Previews;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -36,13 +37,13 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
         foreach (var (number, firstStep) in approved)
         {
             var (step, source) = steps[number - 1];
-            if (step is not { IsChange: true, EnforceReadOnly: false } || ChangeKindRegistry.FindForStep(source) is not { } kind)
+            if (step is not { IsChange: true, EnforceReadOnly: false } || TargetKinds.Find<IInspector>(source) is not { } inspector)
                 continue;
-            var isBound = request.IsAdHoc && kind.BindsCommandsToInspection;
-            if (isBound && kind.PlanInspection(step, CreateScope(step, firstStep: 1, isEstimate: false)) is { } inspected)
-                AddInspection(kind.BindToInspection(inspected, source, request), step, source);
+            var binder = request.IsAdHoc ? inspector as IBindingInspector : null;
+            if (binder?.PlanInspection(step, CreateScope(step, firstStep: 1, isEstimate: false)) is { } inspected)
+                AddInspection(binder.Bind(inspected, source, request), step, source);
             else if (firstStep <= number && CanEstimate && NeedsEstimate(step, source))
-                AddEstimate(kind, step, firstStep);
+                AddEstimate(inspector, step, firstStep);
         }
     }
 
@@ -65,9 +66,10 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
         steps[index] = (shared, steps[index].Step);
     }
 
-    private void AddEstimate(ChangeKind kind, PlannedStep step, int firstStep)
+    private void AddEstimate(IInspector inspector, PlannedStep step, int firstStep)
     {
-        if (kind.PlanInspection(step, CreateScope(step, firstStep, isEstimate: true)) is { Inspection: { IsForbidden: false } inspection } inspected)
+        var inspected = inspector.PlanInspection(step, CreateScope(step, firstStep, isEstimate: true));
+        if (inspected?.Inspection is { IsForbidden: false } inspection)
             Estimates.Add(new() { StepNumber = step.Number, Inspection = inspection, HostChange = inspected.HostChange });
     }
 

@@ -1,5 +1,7 @@
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -18,9 +20,11 @@ internal static class IrreversibleCommandRule
             return false;
         if (ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, request.Profile, request.Policy) && !IsDestructiveByRule(step, request))
             return false;
-        if (ChangeKindRegistry.FindForStep(step) is not { } kind)
+        if (SqlStepRules.IsMistyped(step))
+            return false;
+        if (request.IsReadOnly || !request.IsAdHoc)
             return true;
-        return !kind.IsMistyped(step) && (request.IsReadOnly || !request.IsAdHoc || !kind.CanInferRollback(step, request));
+        return TargetKinds.Find<IRollbackInferrer>(step)?.CanInferRollback(step, request) != true;
     }
 
     private static bool IsDestructiveByRule(PlannedStep step, CompileRequest request)

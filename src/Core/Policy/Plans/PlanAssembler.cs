@@ -3,9 +3,9 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -80,7 +80,7 @@ internal static class PlanAssembler
             : [];
         var forReads = ExtendedReadDetector.ListCapabilities(steps.Select(s => s.Planned), request.Profile, request.Policy);
         string[] forFolders = steps.Exists(s => StepFolder.RequiresCapability(s.Step)) ? [StepFolder.Capability] : [];
-        var forTargets = steps.SelectMany(s => ChangeKindRegistry.FindForStep(s.Planned)?.ListCapabilities(s.Planned) ?? []);
+        var forTargets = steps.SelectMany(s => TargetKinds.DescribeAccess(s.Planned).Capabilities);
         string[] forLongPlan = steps.Count > SessionPlan.LongPlanThreshold ? [SessionPlan.LongPlanCapability] : [];
         return declared with
         {

@@ -1,9 +1,12 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Runbooks.Targets;
@@ -70,7 +73,7 @@ public sealed class PlanCompiler
         {
             Estimates = [.. inspections.Estimates],
             InspectionReads = [.. inspections.Reads],
-            Hosts = SessionFactsBuilder.GroupHostsByLabels(plan, _request.Hosts),
+            Hosts = SessionFactsBuilder.GroupHostsByLabels(plan, _request.Inventory.Get<InventoryHost>()),
             Warnings = [.. ListWarnings(plan)],
         };
     }
@@ -79,9 +82,10 @@ public sealed class PlanCompiler
     private WavePlanner ExpandSteps()
     {
         _request = QueueGrouper.Apply(_request, _inputs);
-        foreach (var kind in ChangeKindRegistry.All)
-            _request = _request with { Runbook = kind.AddDefaults(new(_request, _inputs.Values)) };
-        var waves = new WavePlanner(_request.Hosts, _profile.Environment, _inputs.Values) { SkippedHosts = _request.SkippedHosts };
+        foreach (var defaults in TargetKinds.ListAll<IStepDefaults>())
+            _request = _request with { Runbook = defaults.AddDefaults(_request, _inputs.Values) };
+        var hosts = _request.Inventory.Get<InventoryHost>();
+        var waves = new WavePlanner(hosts, _profile.Environment, _inputs.Values) { SkippedHosts = _request.SkippedHosts };
         var runbook = StepPreview.InsertPreviewSteps(waves.ExpandRollingUpdates(_request.Runbook));
         if (_request.UsesRunApproval)
             runbook = PreviewHoister.HoistPreviews(runbook, _inputs.Values);
@@ -99,8 +103,8 @@ public sealed class PlanCompiler
             _steps.Add((_interner.InternStep(planned), step));
         }
 
-        foreach (var kind in ChangeKindRegistry.All)
-            kind.CompletePlan(_steps, planner.Binder.Context);
+        foreach (var completer in TargetKinds.ListAll<IPlanCompleter>())
+            completer.CompletePlan(_steps, planner.Binder.Context);
         return planner;
     }
 
@@ -163,8 +167,7 @@ public sealed class PlanCompiler
         TrailingReadRule.Apply(_request, _steps);
         QueueFailureRule.Apply(_request, _steps);
         FollowRule.Apply(_request, _steps);
-        foreach (var kind in ChangeKindRegistry.All)
-            kind.PlanHealthChecks(_steps, _request);
+        ServiceHealthRule.Apply(_request, _steps);
         AttendedTimeoutRule.Apply(_steps);
         StepFlowRules.Apply(_request, _steps);
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Previews;
+using Cavra.Actors.Runbooks.Targets;
 
 namespace Cavra.Actors.Policy.Plans;
 
@@ -37,5 +38,5 @@ internal static class PreviewHoister
     }
 
     private static bool CanRunEarly(RunbookStep preview, PreviewScope scope) =>
-        preview.Undo is not null || (preview.When is null && ChangeKindRegistry.FindForStep(preview)?.CanPreviewEarly(preview, scope) == true);
+        preview.Undo is not null || (preview.When is null && TargetKinds.Find<IPreviewRules>(preview)?.CanRunEarly(preview, scope) == true);
 }

@@ -1,5 +1,7 @@
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Previews;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -17,7 +19,7 @@ public sealed class PreviewStepAdapter(CompileRequest request, bool isInline, Fu
         if (compiled is not { Plan: { Rounds.IsDefault: true } plain, Problems.IsEmpty: true } || !plain.ListApprovedSteps().Any())
             return compiled;
         var commands = request.Runbook.Steps;
-        if (ChangeKindRegistry.FindForStep(commands[0])?.CreateCheckStep(commands, plain) is { } check)
+        if (SqlInspector.CreateCheckStep(commands, plain) is { } check)
         {
             var withCheck = await CompileAsync([check, .. commands]);
             return IsFree(withCheck, plain) && withCheck.Plan!.ListApprovedSteps().All(step => step.Number > 1) ? withCheck : compiled;
@@ -44,9 +46,8 @@ public sealed class PreviewStepAdapter(CompileRequest request, bool isInline, Fu
 
         bool HasPreviewStep(int index, PlannedStep step) =>
             step is { IsProvenReadOnly: false, Terminal: null } && approved.Contains(step.Number)
-            && ChangeKindRegistry.FindForStep(request.Runbook.Steps[index]) is { } kind
-            && !(isInline && kind.BindsCommandsToInspection)
-            && kind.HasPreviewStep(step, request.Policy.Tools);
+            && !(isInline && TargetKinds.Find<IBindingInspector>(request.Runbook.Steps[index]) is not null)
+            && TargetKinds.Find<IPreviewRules>(request.Runbook.Steps[index])?.HasNumberedStep(step, request.Policy.Tools) == true;
     }
 
     private Task<CompiledPlan> CompileAsync(ImmutableArray<RunbookStep> steps) => compileAsync(request.WithAdHocSteps(steps));

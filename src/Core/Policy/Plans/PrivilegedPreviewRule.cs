@@ -1,9 +1,9 @@
-using Cavra.Actors.Access;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy.Plans;
 
@@ -30,7 +30,7 @@ public static class PrivilegedPreviewRule
 
     /// <summary>Returns whether an inspection of these commands could switch users, so that the requester's grants are worth reading.</summary>
     public static bool MayNeedGrant(Runbook commands) => commands.Steps.Any(step => !step.Hosts.IsEmpty
-        && (step is not { Become: null, Guard: null } || HostChangeKind.HintsAtPrivileges(step.Command.Argv)));
+        && (step is not { Become: null, Guard: null } || HostChangeSteps.HintsAtPrivileges(step.Command.Argv)));
 
     public static bool ReliesOnGrant(PlannedStep step) =>
         step is { Inspection.IsGranted: true, Preview: null }
@@ -39,7 +39,7 @@ public static class PrivilegedPreviewRule
     /// <summary>Returns whether a grant has the hosts and users of a planned preview. The hosts' settings were compared during planning.</summary>
     public static bool IsCovered(PlannedStep step, GrantScope scope)
     {
-        var granted = scope.Targets.Where(target => target.Kind == AccessTarget.HostKind).Select(target => (target.Name, target.Account)).ToList();
+        var granted = scope.Targets.Where(target => target.Kind == TargetKindNames.Host).Select(target => (target.Name, target.Account)).ToList();
         return scope is { Kind: GrantKind.Reads, Ticket: null or { Command: null } }
             && ListAccounts(step).TrueForAll(user => step.Hosts.All(host => granted.Contains((host.Name, user))));
     }

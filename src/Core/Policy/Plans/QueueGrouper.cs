@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
@@ -47,7 +48,7 @@ internal static class QueueGrouper
         if (line.Hosts.IsEmpty)
             return [];
         var environment = EnvironmentProfileCatalog.GetRules(request.Profile).Environment;
-        var selection = HostSelector.SelectHosts(string.Join(", ", line.Hosts), request.Hosts, environment);
+        var selection = HostSelector.SelectHosts(string.Join(", ", line.Hosts), request.Inventory.Get<InventoryHost>(), environment);
         return [.. selection.Skip(request.SkippedHosts).Select(host => host.Name)];
     }
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Access;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Digests;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
@@ -8,14 +9,13 @@ using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
-using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Databases;
-using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
@@ -158,21 +158,25 @@ public sealed class ReadGrantPlanner(CompileRequest request)
     private GrantTarget CreateDatabaseTarget(PlannedStep step, PlannedDatabase database)
     {
         var user = SqlExplainScript.SelectLogin(step.Command, database).User;
-        var digest = GrantBinding.ComputeDigest(database with { MaxRows = null, Suppliers = default });
-        return new(AccessTarget.DatabaseKind, database.Name, user, AddAccess(request, request.Databases[database.Name], digest));
+        return CreateTarget(request, (database with { MaxRows = null, Suppliers = default }).ToStepTarget(), user);
     }
 
     private GrantTarget CreatePodTarget(PlannedKubeCluster cluster, string space)
     {
-        var digest = GrantBinding.ComputeDigest(cluster with { DefaultNamespace = "", WriteNamespaces = [] });
-        return new(AccessTarget.ClusterKind, cluster.Name, $"the pods of {space}", AddAccess(request, request.KubeClusters[cluster.Name], digest));
+        var whole = cluster with { DefaultNamespace = "", WriteNamespaces = [] };
+        return CreateTarget(request, whole.ToStepTarget(), $"the pods of {space}");
     }
 
     internal static GrantTarget CreateTarget(CompileRequest request, PlannedHost host, string account)
     {
-        var known = request.Hosts[host.Name];
-        var digest = GrantBinding.ComputeDigest(host with { Labels = known.Labels });
-        return new(AccessTarget.HostKind, host.Name, account, AddAccess(request, known, digest));
+        var labels = request.Inventory.Get<InventoryHost>()[host.Name].Labels;
+        return CreateTarget(request, (host with { Labels = labels }).ToStepTarget(), account);
+    }
+
+    private static GrantTarget CreateTarget(CompileRequest request, StepTarget target, string account)
+    {
+        var known = request.Inventory.Find(target.Kind, target.Name)!;
+        return new(target.Kind, target.Name, account, AddAccess(request, known, target.Digest));
     }
 
     /// <summary>Binds the access entries that name a target, because they decide who could have approved reading it.</summary>

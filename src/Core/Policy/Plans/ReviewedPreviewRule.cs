@@ -1,3 +1,4 @@
+using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;

@@ -1,4 +1,5 @@
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -14,7 +15,7 @@ internal static class RollbackAdvisor
         var covered = steps.Where(step => CanInferRollback(step, request)).Take(MaxListedSteps).ToList();
         if (covered.Count > 0 && request.SavedCopyLifetime > TimeSpan.Zero)
             return $" 'rollback: auto' would work for step {string.Join(", ", covered.Select(step => step.Number))}.";
-        if (ChangeKindRegistry.FindForStep(steps[0])?.AdviseOnMissingRollback(steps[0], request) is not { } advice)
+        if (TargetKinds.Find<IMissingUndoRules>(steps[0])?.Advise(steps[0], request) is not { } advice)
             return "";
         return steps.Count == 1 ? $" {advice}" : $" Step {steps[0].LineNumber}: {advice}";
     }
@@ -32,5 +33,5 @@ internal static class RollbackAdvisor
     }
 
     private static bool CanInferRollback(PlannedStep step, CompileRequest request) =>
-        ChangeKindRegistry.FindForStep(step)?.CanInferRollback(step, request) == true;
+        TargetKinds.Find<IRollbackInferrer>(step)?.CanInferRollback(step, request) == true;
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -29,7 +30,7 @@ internal sealed class RollbackDefaults(CompileRequest request, UnsafeRollbackRul
             return step with { Rollback = null, RequiresRollback = false, Irreversible = true };
         // Saving files needs a shell and free space, which could stop a step that has always run. Only steps that need a rollback get one.
         var wantsRollback = request is { InfersRollbacks: true, IsReadOnly: false } && (step.InfersRollback || lacksRollback);
-        if (wantsRollback && ChangeKindRegistry.FindForStep(step)?.CanInferRollback(bound, request) == true)
+        if (wantsRollback && TargetKinds.Find<IRollbackInferrer>(step)?.CanInferRollback(bound, request) == true)
         {
             var rollback = AutomaticRollback.Command with { IsOptional = request.IsAdHoc, IsDefault = true };
             return step with { Rollback = rollback, RequiresRollback = true };
@@ -46,5 +47,5 @@ internal sealed class RollbackDefaults(CompileRequest request, UnsafeRollbackRul
     private bool ReloadsRestoredFiles(PlannedStep step) => step is { Rollback: null, Irreversible: false }
         && step.HostNames.Any(_restoredHosts.Contains)
         && ReloadDetector.IsRepeatable(step)
-        && ChangeKindRegistry.FindForStep(step)?.IsActivation(step) == true;
+        && TargetKinds.Find<IRollbackInferrer>(step)?.IsActivation(step) == true;
 }

@@ -4,6 +4,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy.Plans;
 
@@ -34,7 +35,7 @@ public static class SampleReadPlanner
             Profile = EnvironmentProfileCatalog.GetAdHocProfile(host.Environment),
             Policy = PolicyData.Default,
             InfersRollbacks = true,
-            Hosts = new Dictionary<string, InventoryHost>(StringComparer.Ordinal) { [Name] = host },
+            Inventory = TargetInventory.From(new Dictionary<string, InventoryHost>(StringComparer.Ordinal) { [Name] = host }),
         });
         return compiled.Plan ?? throw new InvalidOperationException(compiled.Problems[0].Detail);
     }

@@ -3,9 +3,10 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -33,7 +34,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
     public RunbookStep AddInputTypes(RunbookStep step)
     {
         step = StepConnectorRegistry.FindByName(step.Connector)?.AddInputTypes(step, request.Runbook) ?? step;
-        return ChangeKindRegistry.All.Aggregate(step, (typed, kind) => kind.AddInputTypes(typed, Context));
+        return TargetKinds.ListAll<IStepDefaults>().Aggregate(step, (typed, defaults) => defaults.AddInputTypes(typed, Context));
     }
 
     /// <summary>Binds the steps in order. Binding the latest step again replaces it.</summary>
@@ -63,8 +64,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
             IsUnattended = request.IsUnattended && step is { OnFailure: not OnFailure.Pause, Ask: null },
         };
         planned = PlannedStepFields.CopyToPlannedStep(planned, step, _inputs);
-        foreach (var kind in ChangeKindRegistry.All)
-            planned = kind.Bind(planned, step, Context);
+        planned = TargetKinds.Bind(planned, step, Context);
         planned = AddShellState(planned, step);
         var canAssumeRead = request is { CanDeferReadChecks: true, IsReadOnly: false };
         return canAssumeRead ? DeferredReadChecker.AssumeRead(planned, request.Profile, request.Policy) : planned;

@@ -2,8 +2,9 @@ using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -53,7 +54,7 @@ internal sealed class StepDecider(
                 || (planned is { IsProvenReadOnly: true, Cluster: not { ReadsPod: true } } && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
             Decision = HideShellValues(planned, AddDenial(decision, planned.Number)),
             RollbackDecision = planned.Rollback is { Automatic: true }
-                ? AutomaticRollbackRule.Evaluate(planned, ChangeKindRegistry.GetForStep(step), request)
+                ? AutomaticRollbackRule.Evaluate(planned, TargetKinds.Get<IUndoRules>(step), request)
                 : rollbackDecision is null ? null
                 : HideShellValues(planned, rollbackDecision),
             MaxRetries = StepFailureRules.GetMaxRetries(step, planned.Phase, destructive),

@@ -1,7 +1,6 @@
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
@@ -39,7 +38,7 @@ internal static class StepFlowRules
 
     private static bool RollsBackEachItem(RunbookStep step) =>
         !step.ForEach.IsEmpty && step.Rollback is { IsAutomatic: false } rollback && StepLoop.UsesItem(rollback.Command)
-        && ChangeKindRegistry.FindForStep(step) is not { IsTransactional: true };
+        && !DatabaseStepFields.HasSql(step);
 
     private static IEnumerable<string> ListWarnings(SessionPlan plan, PlannedStep step)
     {

@@ -3,7 +3,7 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
@@ -50,7 +50,7 @@ internal sealed class StepPlanner
         planned = planned with
         {
             RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null },
-            SkipsLocks = isChange && !step.Lock && StepTarget.ForStep(planned).LockNames.Any(),
+            SkipsLocks = isChange && !step.Lock && TargetKinds.DescribeAccess(planned).Locks.Any(),
             IsIncludedCheck = isChange && step.IsCheck,
             IsRepeatableCheck = _canRepeatChecks && IsRepeatableCheck(planned, step),
         };
@@ -88,8 +88,8 @@ internal sealed class StepPlanner
         planned = ProveReadOnly(planned, step);
         var isPlainRead = _readOnlySteps.Contains(planned.Number) || planned.IsProvenReadOnly;
         planned = planned with { IsProvenReadOnly = isPlainRead || IsPrivilegedRead(planned) };
-        planned = ChangeKindRegistry.FindForStep(step)?.PlanChange(planned, step, Binder.Context) ?? planned;
-        if (isPlainRead || !step.Lock || StepTarget.ForStep(planned).LockNames.ToList() is not [_, ..] locks)
+        planned = TargetKinds.Find<IChangePlanner>(step)?.PlanChange(planned, step, Binder.Context) ?? planned;
+        if (isPlainRead || !step.Lock || TargetKinds.DescribeAccess(planned).Locks.ToList() is not [_, ..] locks)
             return planned;
 
         return planned with
@@ -102,7 +102,8 @@ internal sealed class StepPlanner
 
     /// <summary>A check is repeated within another step's rollback, so it must need nothing but the logins to its hosts.</summary>
     private bool IsRepeatableCheck(PlannedStep planned, RunbookStep step) =>
-        step is { Ask: null, Rollback: null, Cluster: null, Database: null, Credentials: [], Writable: [] }
+        step is { Ask: null, Rollback: null, Credentials: [], Writable: [] }
+        && !step.ListNamedTargets().Any()
         && planned is { HostChange: null, Template: null, Files.IsDefaultOrEmpty: true }
         && planned.Terminal is null or { Sources: [], Line: null or { ReceivesState: false } }
         && !StepConnectorRegistry.GetForStep(planned).HandlesMultipleHosts

@@ -1,8 +1,8 @@
-using Cavra.Actors.Access;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy.Plans;
 
@@ -16,10 +16,11 @@ public static class TicketGrantPlanner
     public static SessionPlan AddTargets(CompileRequest request, SessionPlan plan, IEnumerable<string> named)
     {
         var scope = plan.GrantScope!;
-        var own = scope.Targets.Where(target => target.Kind == AccessTarget.HostKind).ToList();
+        var own = scope.Targets.Where(target => target.Kind == TargetKindNames.Host).ToList();
         // With access rules, the approvers of this run may have no say over the other hosts.
         var others = own.Count > 0 && request.Policy.AccessRules.IsEmpty ? named : [];
-        var hosts = own.Select(target => target.Name).Union(others, StringComparer.Ordinal).Select(name => request.Hosts.GetValueOrDefault(name))
+        var known = request.Inventory.Get<InventoryHost>();
+        var hosts = own.Select(target => target.Name).Union(others, StringComparer.Ordinal).Select(known.GetValueOrDefault)
             .OfType<InventoryHost>().Where(host => host.Environment == plan.Environment);
         var accounts = own.Select(target => target.Account).ToHashSet(StringComparer.Ordinal);
         var targets = hosts.SelectMany(host => ListTargets(request, host, accounts)).Union(scope.Targets.Except(own));
@@ -30,7 +31,7 @@ public static class TicketGrantPlanner
     private static IEnumerable<GrantTarget> ListTargets(CompileRequest request, InventoryHost host, HashSet<string> accounts)
     {
         string? problem = null;
-        if (new StepHostResolver(request.Hosts, host.Environment).ToPlannedHost(host, ref problem) is not { } planned)
+        if (new StepHostResolver(request.Inventory.Get<InventoryHost>(), host.Environment).ToPlannedHost(host, ref problem) is not { } planned)
             return [];
         PlannedHost[] forms = [planned, planned with { BecomeMethod = host.BecomeMethod, BecomeCredential = host.BecomeCredential }];
         var users = accounts.Contains("root") ? [TicketReads.AnyAccount] : accounts.Union(host.User == "root" ? [] : [host.User]);

@@ -1,8 +1,8 @@
 using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -22,8 +22,8 @@ internal static class TrailingReadRule
         for (var i = 0; i < steps.Count; i++)
         {
             var (step, source) = steps[i];
-            if (step.LineNumber == lastChange.LineNumber && canKeepChange && ChangeKindRegistry.FindForStep(step) is { } kind)
-                steps[i] = (kind.KeepAfterFailedRead(step), source);
+            if (step.LineNumber == lastChange.LineNumber && canKeepChange)
+                steps[i] = (HostChangeSteps.KeepAfterFailedRead(step), source);
             var isTrailing = step.LineNumber > lastChange.LineNumber;
             if (isTrailing && step.OnFailure == OnFailure.Rollback && TrailingReadAnalyzer.IsPlainRead(step.Command, items))
                 steps[i] = (step with { OnFailure = OnFailure.Fail }, source);

@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
@@ -7,6 +6,7 @@ using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Requirements;
@@ -27,6 +27,7 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
         ["hosts"] = [],
         ["cluster"] = [],
         ["database"] = [],
+        [TargetReference.Field] = [],
         ["run"] = ["hosts", "blast_radius"],
         ["step"] = ["number", "id", "connector", "reads", "changes", "as", "blast_radius", "destructive", "irreversible", "namespace", "tables", "rows"],
         ["now"] = ["weekday", "hour", "minute", "day", "month", "year", "date", "time"],
@@ -47,6 +48,9 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
 
     // Steps with the same hosts share one list, so that the evaluation budget reuses their results.
     private readonly Dictionary<string, object?[]> _hostLists = new(StringComparer.Ordinal);
+
+    /// <summary>Returns whether the fact holds the names and labels of a step's targets.</summary>
+    public static bool DescribesTargets(string fact) => fact is "hosts" or "cluster" or "database" or TargetReference.Field;
 
     /// <summary>
     /// Returns one set of facts (a view) for each user and namespace of the step, without the <c>now</c> fact. A group step that also has
@@ -75,8 +79,13 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
         _ => new string?[] { null },
     };
 
-    private Dictionary<string, object?> BuildClusterFacts(PlannedKubeCluster? cluster) =>
-        BuildTargetFacts(cluster?.Name ?? "", cluster?.Labels ?? ImmutableSortedDictionary<string, string>.Empty);
+    /// <summary>Describes the step's target if it is of that kind, and otherwise one with an empty name and empty labels.</summary>
+    private Dictionary<string, object?> BuildKindFacts(StepTarget? target, string? kind)
+    {
+        if (target is null || target.Kind != kind)
+            return BuildTargetFacts("", ImmutableSortedDictionary<string, string>.Empty);
+        return BuildTargetFacts(target.Name, target.Labels);
+    }
 
     /// <summary>Describes a target of any kind to a condition, by its name and labels.</summary>
     /// <param name="targetLabels">Null if the labels were not recorded with a run. They are then unknown, not empty.</param>
@@ -114,11 +123,15 @@ internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change,
         }
 
         var effect = SqlEffect.ForStep(step);
+        var target = step.FindSingleTarget();
+        var targetFacts = BuildKindFacts(target, target?.Kind);
+        targetFacts["kind"] = target?.Kind ?? "";
         return new Dictionary<string, object?>(_sessionFacts, StringComparer.Ordinal)
         {
             ["hosts"] = hosts,
-            ["cluster"] = BuildClusterFacts(step.Cluster),
-            ["database"] = BuildTargetFacts(step.Database?.Name ?? "", step.Database?.Labels ?? ImmutableSortedDictionary<string, string>.Empty),
+            ["cluster"] = BuildKindFacts(target, TargetKindNames.Cluster),
+            ["database"] = BuildKindFacts(target, TargetKindNames.Database),
+            [TargetReference.Field] = targetFacts,
             ["step"] = CreateFactMap(
                 ("number", (long)step.Number),
                 ("id", step.StepId ?? ""),

@@ -62,8 +62,8 @@ public sealed record ChangeRequest
         RunbookOwner = request.Runbook.Owner ?? "",
         HasOrigin = true,
         HostLabels = AffectedHostResolver.ListForSession(plan)
-            .ToImmutableDictionary(name => name, name => request.Hosts[name].Labels, StringComparer.Ordinal),
-        Inventory = request.Hosts,
+            .ToImmutableDictionary(name => name, name => request.Inventory.Get<InventoryHost>()[name].Labels, StringComparer.Ordinal),
+        Inventory = request.Inventory.Get<InventoryHost>(),
     };
 
     /// <summary>Creates the context for an existing session from its recorded facts.</summary>

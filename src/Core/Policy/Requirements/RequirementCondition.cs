@@ -15,7 +15,7 @@ internal sealed class RequirementCondition
         (_expression, Text) = (expression, text);
         var names = ListFactReferences(expression).ToList();
         Facts = [.. names.Select(n => (n.Name, n.Member)).Distinct()];
-        DependsOnStep = names.Exists(n => n.Name is "hosts" or "step" or "cluster" or "database");
+        DependsOnStep = names.Exists(n => n.Name == "step" || ChangeFactsBuilder.DescribesTargets(n.Name));
         DependsOnChangeRecord = names.Exists(n => n.Name == "change");
         DependsOnTime = names.Exists(n => n.Name == "now");
         // `has(h.team)` tests whether a label exists, so missing labels must not be filled with defaults.

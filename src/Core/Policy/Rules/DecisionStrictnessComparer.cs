@@ -1,3 +1,4 @@
+using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Sessions;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;

@@ -1,6 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Databases;
-using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -31,10 +30,8 @@ public static class OpaInputWriter
         if (question.IsOnHosts)
             json.WriteBoolean("on_hosts", true);
         WriteStringArray(json, "targets", question.Targets);
-        if (question.Cluster is { } cluster)
-            WriteCluster(json, cluster);
-        if (question.Database is { } database)
-            WriteDatabase(json, database, question.IsDryRun);
+        if (question.Target is { } target)
+            WriteTarget(json, target);
         if (question.ToolDeclarations is { Preset: not null } policy)
             WriteSettings(json, policy.GetApprovalSettings(question.Profile));
         WriteFacts(json, question, question.AnalyzeCommand(question.ToolDeclarations));
@@ -49,23 +46,21 @@ public static class OpaInputWriter
         json.WriteEndObject();
     }
 
-    private static void WriteCluster(Utf8JsonWriter json, PlannedKubeCluster cluster)
+    private static void WriteTarget(Utf8JsonWriter json, TargetFacts facts)
     {
-        json.WriteStartObject("cluster");
-        json.WriteString("name", cluster.Name);
-        WriteStringArray(json, "namespaces", cluster.Namespaces);
-        WriteStringArray(json, "write_namespaces", cluster.WriteNamespaces);
-        WriteLabels(json, cluster.Labels);
-        json.WriteEndObject();
-    }
+        json.WriteStartObject(facts.Property);
+        json.WriteString("name", facts.Target.Name);
+        foreach (var (name, value) in facts.Details)
+        {
+            if (value is bool flag)
+                json.WriteBoolean(name, flag);
+            else if (value is string text)
+                json.WriteString(name, text);
+            else
+                WriteStringArray(json, name, (IEnumerable<string>)value);
+        }
 
-    private static void WriteDatabase(Utf8JsonWriter json, PlannedDatabase database, bool isPreview)
-    {
-        json.WriteStartObject("database");
-        json.WriteString("name", database.Name);
-        json.WriteBoolean("writes", database.CanWrite);
-        json.WriteBoolean("preview", isPreview);
-        WriteLabels(json, database.Labels);
+        WriteLabels(json, facts.Target.Labels!);
         json.WriteEndObject();
     }
 

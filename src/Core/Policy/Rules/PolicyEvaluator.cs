@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Reading;
+using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.Kubernetes;

@@ -5,7 +5,9 @@ using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.SensitiveReads;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -69,6 +71,9 @@ public sealed record PolicyQuestion
     /// <summary>The database that receives the command's SQL, or null.</summary>
     public PlannedDatabase? Database { get; init; }
 
+    /// <summary>What an external engine is told about the step's target. Null for hosts, which <see cref="Targets"/> names.</summary>
+    public TargetFacts? Target { get; init; }
+
     /// <summary>Whether the worker restricts the step to reading.</summary>
     public bool EnforcesReadOnly { get; init; }
 
@@ -121,6 +126,7 @@ public sealed record PolicyQuestion
         Targets = step.Targets,
         Cluster = step.Cluster,
         Database = step.Database,
+        Target = TargetKinds.FindForStep(step)?.DescribeToPolicy(step),
         EnforcesReadOnly = step.EnforceReadOnly,
         IsDryRun = step.IsDryRun,
         WorkingDirectory = step.WorkingDirectory,
@@ -140,6 +146,7 @@ public sealed record PolicyQuestion
         Targets = step.Targets,
         Cluster = step.Cluster,
         Database = step.Database,
+        Target = TargetKinds.FindForStep(step)?.DescribeToPolicy(step),
         EnforcesReadOnly = step.EnforceReadOnly,
         WorkingDirectory = step.WorkingDirectory,
     };

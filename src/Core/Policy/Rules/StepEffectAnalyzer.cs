@@ -1,9 +1,11 @@
 using System.Runtime.CompilerServices;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Sql;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Policy.Databases;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -75,7 +77,7 @@ public static class StepEffectAnalyzer
         { OfferedUndo: { } offered } => offered.Reversal,
         { Irreversible: true } or { Rollback: null } => Reversal.None,
         { Rollback.Automatic: false } => Reversal.Command,
-        _ => ChangeKindRegistry.GetForStep(step).GetReversal(step),
+        _ => TargetKinds.Get<IUndoRules>(step).GetReversal(step),
     };
 
     private static ImmutableArray<string> ListUsers(PlannedStep step, StepConnector connector)
@@ -83,7 +85,7 @@ public static class StepEffectAnalyzer
         var users = connector.RequiresHosts ? GetFacts(step, connector).SudoUsers : [];
         if (connector.GetEffectiveUser(step.Become) is { } become)
             users = [become, .. users.Remove(become)];
-        return users.IsEmpty ? [.. StepTarget.ForStep(step).Logins.Distinct(StringComparer.Ordinal)] : users;
+        return users.IsEmpty ? [.. TargetKinds.DescribeAccess(step).Users.Distinct(StringComparer.Ordinal)] : users;
     }
 
     private static CommandFacts GetFacts(PlannedStep step, StepConnector connector) =>

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Rules;
 
 namespace Cavra.Actors.Policy.SensitiveReads;

@@ -1,15 +1,16 @@
-using Cavra.Actors.Access;
+using Cavra.Actors.Digests;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Standing;
@@ -109,26 +110,17 @@ public static class GrantBinding
 
     internal static IEnumerable<GrantTarget> ListTargets(PlannedStep step)
     {
-        if (step.Database is { } database)
-            yield return new(AccessTarget.DatabaseKind, database.Name, DescribeUsers(step), ComputeDigest(database));
-        if (step.Cluster is { } cluster)
-            yield return new(AccessTarget.ClusterKind, cluster.Name, cluster.Credential ?? "the worker's account", ComputeDigest(cluster));
         foreach (var host in step.AllHosts)
-            yield return new(AccessTarget.HostKind, host.Name, DescribeUsers(step with { Hosts = [host] }), ComputeDigest(host));
+            yield return CreateTarget(host.ToStepTarget(), step with { Hosts = [host] });
+        if (step.FindSingleTarget() is { } target)
+            yield return CreateTarget(target, step);
     }
-
-    /// <summary>A grant is for the command, whether or not its sudo gets a password. Release 1.0.0 gave it none.</summary>
-    internal static string ComputeDigest(PlannedHost host) => ComputeDigest<PlannedHost>(RemoveSegments(host) with { SudoCredential = null });
 
     internal static string ComputeDigest<T>(T target)
     {
         using var digest = new DigestWriter("cavra.grant-target.v1");
         return digest.WriteString(JsonSerializer.Serialize(target, WireJson.Options)).ComputeDigest();
     }
-
-    /// <summary>The host keys identify a host from any network.</summary>
-    private static PlannedHost RemoveSegments(PlannedHost host) =>
-        host with { NetworkSegment = null, Jump = host.Jump is { } jump ? RemoveSegments(jump) : null };
 
     /// <summary>Release 1.0.0 did not guard the login's home, so such a step had no means to become root.</summary>
     private static SessionPlan RemoveHomeGuards(SessionPlan plan) => plan with
@@ -148,5 +140,15 @@ public static class GrantBinding
 
     private static bool IsOnlyForTypedSudo(CredentialUse use, PlannedHost host) => host.SudoCredential == use.Id && host.BecomeCredential is null;
 
-    private static string DescribeUsers(PlannedStep step) => string.Join(", ", StepEffectAnalyzer.Describe(step, PreviewCoverage.None).Users);
+    private static GrantTarget CreateTarget(StepTarget target, PlannedStep step) =>
+        new(target.Kind, target.Name, DescribeAccount(step), target.Digest);
+
+    /// <summary>Names the step's users, or else the credentials with which it logs in.</summary>
+    private static string DescribeAccount(PlannedStep step)
+    {
+        var users = StepEffectAnalyzer.Describe(step, PreviewCoverage.None).Users;
+        if (!users.IsEmpty)
+            return string.Join(", ", users);
+        return string.Join(", ", TargetKinds.DescribeAccess(step).Logins.DefaultIfEmpty("the worker's account"));
+    }
 }

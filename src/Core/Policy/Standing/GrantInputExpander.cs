@@ -1,4 +1,5 @@
 using Cavra.Actors.Grants;
+using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
@@ -16,11 +17,12 @@ internal static class InventoryRechecker
     {
         if (request.Inventory is not { } inventory)
             return null;
-        var round = isRollback ? null : request.Plan.FindRoundForStep(step.Number);
-        var scope = new RecheckScope(
-            inventory, request.Plan.Environment, round?.Hosts ?? [], () => request.Progress.GetPendingHosts(step.Number, isRollback));
-        if (StepTarget.ForStep(step).FindChange(scope) is not { } change)
-            return null;
-        return new(change.RuleId, $"{ChangeIntro}: {change.Description}.");
+        var scope = new RecheckScope(inventory, request.Plan.Environment, () => request.Progress.GetPendingHosts(step.Number, isRollback));
+        var change = TargetKinds.FindChange(step, scope);
+
+        // In a rolling update, a step elsewhere acts for the hosts of its round, such as on their load balancer.
+        if (!isRollback && step.AllHosts.IsEmpty && request.Plan.FindRoundForStep(step.Number) is { } round)
+            change ??= HostRechecker.FindUnavailableHost(round.Hosts, scope);
+        return change is null ? null : new(change.RuleId, $"{ChangeIntro}: {change.Description}.");
     }
 }

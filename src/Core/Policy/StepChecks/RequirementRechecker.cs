@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
@@ -23,7 +24,7 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
     private ChangeRequest PlannedChange => field ??= request.BuildChange();
 
     /// <summary>The run's facts with the current labels. A removed host keeps the labels that it was planned with.</summary>
-    public ChangeRequest CurrentChange => field ??= request.Inventory is not { Hosts: var hosts } ? PlannedChange : PlannedChange with
+    public ChangeRequest CurrentChange => field ??= request.Inventory?.Get<InventoryHost>() is not { } hosts ? PlannedChange : PlannedChange with
     {
         HostLabels = PlannedChange.HostLabels.RemoveRange(PlannedChange.HostLabels.Keys.Where(hosts.ContainsKey)),
         Inventory = hosts,
@@ -91,7 +92,7 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
         condition.DependsOnChangeRecord || condition.Facts.Any(fact => fact is ("runbook", "owner" or null));
 
     private static bool ReadsLabels(RequirementCondition condition) =>
-        condition.Facts.Any(fact => fact is ("hosts" or "cluster" or "database", _) or ("run", "hosts" or null));
+        condition.Facts.Any(fact => ChangeFactsBuilder.DescribesTargets(fact.Name) || fact is ("run", "hosts" or null));
 
     /// <summary>Under the same policy, a requirement that applied when the run was planned is already part of the plan.</summary>
     private bool CanResultDiffer(PolicyRequirement requirement, PlannedStep step) =>
@@ -107,7 +108,7 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
         : "This did not apply when the run was planned.";
 
     private RelabeledTarget? FindNewLabels(PlannedStep step) =>
-        request.Inventory is { } inventory ? StepTarget.ForStep(step).FindNewLabels(inventory) : null;
+        request.Inventory is { } inventory ? TargetKinds.FindForStep(step)?.FindNewLabels(step, inventory) : null;
 
     public PlannedStep WithCurrentLabels(PlannedStep step) => FindNewLabels(step)?.Step ?? step;
 
@@ -116,7 +117,7 @@ internal sealed class RequirementRechecker(StepCheckRequest request, Lazy<bool> 
 
     private string DescribeHostLabelChange()
     {
-        if (request.Inventory is not { Hosts: var hosts })
+        if (request.Inventory?.Get<InventoryHost>() is not { } hosts)
             return "";
         // The labels of very many hosts are not recorded with the run.
         if (PlannedChange.HostLabels.IsEmpty)

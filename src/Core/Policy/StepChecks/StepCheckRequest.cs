@@ -1,7 +1,7 @@
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy.StepChecks;
 
@@ -36,7 +36,7 @@ public sealed record StepCheckRequest
     public required PolicyData Policy { get; init; }
 
     /// <summary>The current inventory, or null to trust the plan's copy.</summary>
-    public CurrentInventory? Inventory { get; init; }
+    public TargetInventory? Inventory { get; init; }
 
     /// <summary>
     /// Builds the requester, the ticket, the current time and the host labels that the run was planned with. Most policies need none of them.

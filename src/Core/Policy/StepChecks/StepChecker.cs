@@ -1,7 +1,6 @@
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Approvals;
-using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.StepChecks;
@@ -72,7 +71,7 @@ public static class StepChecker
     /// <summary>Spares the most common steps the analysis that finds a run's first change.</summary>
     private static bool CanPlanBeOutdated(StepCheckRequest request, PlannedStep step) =>
         request.HasPolicyChanged || request.Policy.HasRequirements || request.Policy.ReadsChangeRecords
-        || StepTarget.ForStep(step).IsInInventory || !request.Plan.Rounds.IsDefaultOrEmpty;
+        || step.HasTargets || !request.Plan.Rounds.IsDefaultOrEmpty;
 
     private static StepCheckResult.Denied? FindDenial(StepCheckRequest request, PlannedStep step) =>
         FindInventoryDenial(request, step, "") ?? CommandRechecker.FindStepDenial(request, step);

@@ -29,8 +29,9 @@ public static partial class PageCommandReader
                 .Where(block => block.Shell != CommandBlock.SqlShell).Select(block =>
                 new AdHocCommand(block.Command)
                 {
-                    Hosts = block.Hosts.IsEmpty && block.Cluster is null ? target.Hosts : block.Hosts,
+                    Hosts = block.Hosts.IsEmpty && (block.Cluster ?? block.Target) is null ? target.Hosts : block.Hosts,
                     Cluster = block.Cluster,
+                Target = block.Target,
                     Namespace = block.Namespace,
                     Become = block.Become ?? target.Become,
                     Rollback = block.Rollback,

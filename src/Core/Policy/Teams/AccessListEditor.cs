@@ -1,7 +1,7 @@
 using Cavra.Actors.Access;
+using Cavra.Actors.Digests;
 using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Wire;
 

@@ -2,6 +2,7 @@ using Cavra.Actors.Access;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Teams;
@@ -15,13 +16,13 @@ public static class TeamEditRules
     /// Returns a refusal unless an entry allows the edit and no step has a field that needs an admin. An unchanged step counts too, because
     /// other steps and inputs can change its effect.
     /// </summary>
-    public static Refusal? Check(AccessMap map, Actor author, Runbook runbook, IReadOnlyDictionary<string, InventoryDatabase> databases)
+    public static Refusal? Check(AccessMap map, Actor author, Runbook runbook, TargetInventory inventory)
     {
         var scope = AccessScope.ForRunbook(runbook.RunbookId, runbook.Uses.Select(use => use.RunbookId));
         if (map.Check(author, AccessPermission.EditRunbooks, scope) is { } refusal) return refusal;
         foreach (var (_, step) in runbook.EnumerateAllSteps())
         {
-            if (FindAdminField(step, author, databases) is { } field)
+            if (FindAdminField(step, author, inventory.Get<InventoryDatabase>()) is { } field)
             {
                 return Refusal.Create(
                     ApiError.Forbidden, $"Only an admin can save this runbook, because the step '{step.Name}' has {field}. ");

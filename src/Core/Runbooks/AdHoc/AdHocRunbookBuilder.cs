@@ -9,6 +9,7 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Notebooks;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.AdHoc;
@@ -23,6 +24,7 @@ public static class AdHocRunbookBuilder
     [
         ("rollback", "rollback"), ("hosts", "hosts"), ("become", "become"), ("timeout", "timeout"), ("description", "no_rollback"),
         ("cluster", "cluster"), ("namespace", "namespace"), ("database", "database"), ("max_rows", "max_rows"), ("cwd", "cwd"), ("guard", "guard"),
+        ("target", "target"),
     ];
 
     /// <summary>Builds a runbook from an ad hoc command. If the command is invalid, returns null and sets the refusal.</summary>
@@ -243,6 +245,7 @@ public static class AdHocRunbookBuilder
         WriteOptionalString(json, "cwd", ToLiteralDirectory(command.Cwd));
         WriteOptionalString(json, "cluster", command.Cluster);
         WriteOptionalString(json, "namespace", command.Namespace);
+        WriteOptionalString(json, TargetReference.Field, command.Target);
         WriteOptionalString(json, "become", command.Become);
         WriteOptionalString(json, "timeout", command.Timeout);
         if (command.IsGuarded)

@@ -13,7 +13,7 @@ public static class DatabaseFieldDefinitions
 {
     private const int MaxNameLength = 128;
 
-    public static readonly TargetKind<InventoryDatabase> Kind = new()
+    public static readonly TargetSchema<InventoryDatabase> Schema = new()
     {
         Noun = "database",
         CreateDefault = name => new() { Name = name, Environment = TargetEnvironment.Dev, Url = "" },

@@ -1,10 +1,11 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -17,6 +18,8 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
     private const int MaxListedDatabases = 10;
 
     private readonly TargetEnvironment _environment = request.Environment;
+    private readonly IReadOnlyDictionary<string, InventoryDatabase> _databases = request.Inventory.Get<InventoryDatabase>();
+    private readonly IReadOnlyDictionary<string, InventoryHost> _hosts = request.Inventory.Get<InventoryHost>();
 
     public PlannedStep AddDatabase(PlannedStep planned, RunbookStep step, TargetProblems problems)
     {
@@ -59,7 +62,7 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
         if (SqlScript.IsCheck(planned.Command))
             return planned is { Rollback: null, Preview: null } ? null : "A connection check cannot have a rollback or a preview.";
         if ((planned with { Database = database }).CapturesRows)
-            return DatabaseChangeKind.FindProblem(planned, database) ?? ValidateRollback(planned, database);
+            return RowChangeDetector.FindProblem(planned, database) ?? ValidateRollback(planned, database);
         var statements = SqlScript.Parse(planned.Command, database.IsPostgres, out var problem);
         problem ??= ValidateRollback(planned, database);
         if (database is { CanWrite: true, Writer: null })
@@ -85,7 +88,7 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
     }
 
     /// <summary>A step that received the credential itself could print rows where everyone sees them.</summary>
-    private string? ValidateCredential(StepCredential credential) => request.Databases.Values
+    private string? ValidateCredential(StepCredential credential) => _databases.Values
         .Where(d => d.Environment == _environment && (d.ReadCredential == credential.Id || d.WriteCredential == credential.Id))
         .Select(d => $"The credential {credential.Id} belongs to the database {d.Name} and is never passed to commands. "
             + $"Use `database: {d.Name}` with `sql`, or give the step a credential of its own.")
@@ -94,7 +97,7 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
     private PlannedDatabase? Resolve(string name, ref string? problem, out RefusalCause? cause)
     {
         cause = null;
-        var database = request.Databases.GetValueOrDefault(name);
+        var database = _databases.GetValueOrDefault(name);
         if (database is null || database.Environment != _environment)
         {
             cause = database is null
@@ -106,14 +109,14 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
             return null;
         }
 
-        problem ??= JumpHostValidator.ValidateChain(database, request.Hosts);
+        problem ??= JumpHostValidator.ValidateChain(database, _hosts);
         return new PlannedDatabase
         {
             Name = name,
             Url = database.Url,
             CertificateAuthority = database.CertificateAuthority,
             Jump = problem is null && database.JumpHost is { } jump
-                ? new StepHostResolver(request.Hosts, _environment).ToPlannedHost(request.Hosts[jump], ref problem)
+                ? new StepHostResolver(_hosts, _environment).ToPlannedHost(_hosts[jump], ref problem)
                 : null,
             Reader = new(database.ReadUser, database.ReadCredential!),
             Writer = database.WriteCredential is { } id ? new(database.WriteUser, id) : null,
@@ -128,7 +131,7 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
 
     private string ListDatabases()
     {
-        var names = request.Databases.Values.Where(d => d.Environment == _environment).Select(d => d.Name).Order(StringComparer.Ordinal).ToList();
+        var names = _databases.Values.Where(d => d.Environment == _environment).Select(d => d.Name).Order(StringComparer.Ordinal).ToList();
         return names.Count == 0
             ? "An admin can add it with `cavra db add`."
             : $"Databases in {_environment.ToWireName()}: {string.Join(", ", names.Take(MaxListedDatabases))}.";

@@ -1,7 +1,8 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
@@ -19,19 +20,20 @@ internal static class RowChangeDefaults
         if (!request.InfersRollbacks || request.IsReadOnly || !request.Runbook.Steps.Any(IsEligible))
             return request.Runbook;
         var steps = request.Runbook.Steps;
+        var databases = request.Inventory.Get<InventoryDatabase>();
         var lastPreviewed = request.OmitsLateRowPreviews ? steps.TakeWhile(step => !MayChangeDatabase(step)).Count() : steps.Length;
         return request.Runbook with { Steps = [.. steps.Select((step, i) => IsEligible(step) ? AddDefaults(step, i <= lastPreviewed) : step)] };
 
         bool IsEligible(RunbookStep step) =>
             step is { Database: { } name, Rollback: null or { IsAutomatic: true }, Irreversible: false, Wave: null }
-            && request.Databases.GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is { AllowPreviews: true } database
+            && databases.GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is { AllowPreviews: true } database
             && CanPreview(request, step, database.IsPostgres);
     }
 
     private static bool CanPreview(PlanningRequest request, RunbookStep step, bool isPostgres)
     {
         var command = SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]);
-        if (!DatabaseChangeKind.IsRowChange(command, isPostgres))
+        if (!RowChangeDetector.IsRowChange(command, isPostgres))
             return false;
         // On MySQL, the default undo is only offered, so it must not cause a refusal.
         if (!isPostgres)

@@ -28,7 +28,7 @@ public static class RowChangeJoiner
         if (earlier.Except(repeated, StringComparer.Ordinal).Any(CanChangeMeaning))
             return null;
         var text = SqlScript.JoinTexts(earlier.Concat(later));
-        return text.Length <= AdHocCommand.MaxTextLength && DatabaseChangeKind.IsRowChange(new() { Argv = [text] }, isPostgres) ? text : null;
+        return text.Length <= AdHocCommand.MaxTextLength && RowChangeDetector.IsRowChange(new() { Argv = [text] }, isPostgres) ? text : null;
     }
 
     private static bool HasDefaults(AdHocCommand command) =>

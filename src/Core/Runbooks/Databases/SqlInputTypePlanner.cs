@@ -1,6 +1,7 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Runbooks.StepData;
@@ -15,7 +16,7 @@ internal sealed class SqlInputTypePlanner(PlanningRequest request, IReadOnlyDict
     {
         if (step.Database is not { } name)
             return StepConnectorRegistry.FindByName(step.Connector) is { HasSqlArguments: true } ? RewriteCommands(step, MarkConnectorCommand) : step;
-        if (request.Databases.GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is not { } database)
+        if (request.Inventory.Get<InventoryDatabase>().GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is not { } database)
             return step;
         return RewriteCommands(step, command => command with
         {

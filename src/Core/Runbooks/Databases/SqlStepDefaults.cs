@@ -2,7 +2,7 @@ using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
@@ -20,7 +20,7 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
     {
         if (step is not { Database: { } name, Undo: null, Command.Argv: [var sql] })
             return step;
-        if (request.Databases.GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is not { } database)
+        if (request.Inventory.Get<InventoryDatabase>().GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is not { } database)
             return step;
         if (step.SqlSecrets is { } secrets)
             sql = SqlSecretReferences.Mark(sql, database.IsPostgres, secrets);

@@ -1,4 +1,5 @@
 using Cavra.Actors.Databases;
+using Cavra.Actors.Digests;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Inspections;
@@ -8,10 +9,12 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Runbooks.Digests;
 
@@ -42,7 +45,9 @@ public static class PlannedStepFields
         PlannedKubeCluster.TypedCapability,
         PlannedLine.Capability,
         PlannedPrivacy.Capability,
-        .. ChangeKindRegistry.All.Select(kind => kind.PreviewCapability), PlannedUndo.JobCapability,
+        .. TargetKinds.ListAll<IPreviewRules>().Select(rules => rules.Terms.Capability),
+        .. TargetKinds.All.Select(kind => kind.Name).Where(name => !TargetKindNames.HasOwnField(name)).Select(PlannedTarget.GetCapability),
+        PlannedUndo.JobCapability,
     ];
 
     /// <summary>Returns the worker capabilities that the step's fields require.</summary>
@@ -50,8 +55,8 @@ public static class PlannedStepFields
         WorkerFields.Where(f => !f.GetValues(step).IsEmpty).Select(f => f.Capability!)
         .Concat(step.Copy is null ? [] : [FileCopy.Capability])
         .Concat(step.Credentials.Any(c => c.PathEnv is not null) ? [CredentialUse.PathCapability] : [])
-        .Concat(step.Preview is { IsAuto: true } ? [ChangeKindRegistry.GetForStep(step).PreviewCapability] : [])
-            .Concat(HostChangeKind.IsUsedBy(step) || step.Undo is not null ? [PlannedHostChange.Capability] : [])
+        .Concat(step.Preview is { IsAuto: true } ? [TargetKinds.Get<IPreviewRules>(step).Terms.Capability] : [])
+            .Concat(HostChangeSteps.IsAutomatic(step) || step.Undo is not null ? [PlannedHostChange.Capability] : [])
         .Concat(step is { Undo.IsExtended: true } or { RollbackOf: not null } ? [PlannedUndo.JobCapability] : [])
         // An artifact name that contains an input counts as an extended pattern, because the input's value is not known yet.
         .Concat(step.Keep.Any(KeptFile.RequiresPatternCapability) ? [KeptFile.PatternCapability] : []);

@@ -1,3 +1,4 @@
+using Cavra.Actors.Digests;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.StepConnectors;

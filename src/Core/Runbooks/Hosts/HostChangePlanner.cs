@@ -8,7 +8,7 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -45,7 +45,7 @@ internal sealed class HostChangePlanner(PlanningContext context)
     public string? FindOnlyLateStop(PlannedStep planned, RunbookStep step)
     {
         var effects = HostPreviewRules.Analyze(planned, _request.Tools);
-        var items = HostChangeKind.IsUsedBy(step)
+        var items = HostChangeSteps.IsAutomatic(step)
             ? CreateChange(planned, step, AnalyzeForChange(planned, step)).Items
             : [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)];
         if ((effects.Problem is not null && step.Files.IsEmpty) || items.Any(HostPaths.IsProtected))
@@ -56,7 +56,7 @@ internal sealed class HostChangePlanner(PlanningContext context)
     public PlannedStep AddHostChange(PlannedStep planned, RunbookStep step)
     {
         planned = LockoutGuardPlanner.CheckUndoGuard(planned, _request);
-        if (!HostChangeKind.IsUsedBy(step) || planned.Hosts.IsDefaultOrEmpty)
+        if (!HostChangeSteps.IsAutomatic(step) || planned.Hosts.IsDefaultOrEmpty)
             return planned;
         if (planned.Undo is not null)
             return planned with { HostChange = new() { Account = planned.Become } };
@@ -149,7 +149,7 @@ internal sealed class HostChangePlanner(PlanningContext context)
         {
             var advice = restoreProblem is null ? "List the files that it changes under 'files', write" : "Write";
             return new(
-                ChangeKind.IrreversibleRuleId,
+                AutomaticRollback.IrreversibleRuleId,
                 $"'rollback: auto' cannot undo this step, because {problem}. {advice} a rollback command, or mark the step as irreversible.");
         }
 

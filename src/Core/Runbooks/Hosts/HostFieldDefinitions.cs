@@ -64,7 +64,7 @@ public static class HostFieldDefinitions
             "'TYPE BASE64'"),
     };
 
-    public static readonly TargetKind<InventoryHost> Kind = new()
+    public static readonly TargetSchema<InventoryHost> Schema = new()
     {
         Noun = "host",
         CreateDefault = name => new() { Name = name, Address = "", User = "", Environment = TargetEnvironment.Dev },
@@ -175,7 +175,7 @@ public static class HostFieldDefinitions
     };
 
     /// <summary>The fields that reach the SSH client's configuration. Their order is part of step digests, so add new ones last.</summary>
-    public static readonly ImmutableArray<SshOptionField> SshOptions = [.. Kind.Fields.OfType<SshOptionField>()];
+    public static readonly ImmutableArray<SshOptionField> SshOptions = [.. Schema.Fields.OfType<SshOptionField>()];
 
     private static string? DescribeKeyChange(HostUse use, InventoryHost host)
     {

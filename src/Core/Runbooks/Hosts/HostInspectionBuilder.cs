@@ -4,7 +4,8 @@ using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Hosts;
@@ -13,6 +14,8 @@ namespace Cavra.Actors.Runbooks.Hosts;
 internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope scope)
 {
     private PlanningRequest Request => scope.Request;
+
+    private IReadOnlyDictionary<string, InventoryHost> KnownHosts => Request.Inventory.Get<InventoryHost>();
 
     private List<PlannedStep> Earlier => field ??= [.. HostPreviewRules.SelectChangesOnSameHosts(change, scope.EarlierChanges)];
 
@@ -44,7 +47,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
         var showsDiff = change is { Preview: not null, HostChange.Probe: null } || (hasDiff && CanReadOwnFiles());
         var canBind = hasPreviewStep || hasList || (hasStableDiff && showsDiff);
         var step = canBind ? AddHostChange(change) : change;
-        step = step with { Hosts = [.. step.Hosts.Select(host => host with { BecomeMethod = Request.Hosts[host.Name].BecomeMethod })] };
+        step = step with { Hosts = [.. step.Hosts.Select(host => host with { BecomeMethod = KnownHosts[host.Name].BecomeMethod })] };
         var probe = hasList && !hasPreviewStep ? CreateProbe(step) : step.HostChange?.Probe;
         return AddInspection(step, probe, showsDiff, canBind);
     }
@@ -70,7 +73,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
             return step with { HostChange = planned with { IsDiffOptional = true } };
         var created = HostPreviewRules.CreateChange(step, HostPreviewRules.Analyze(step, Request.Tools), Request.SavedCopyLifetime);
         step = step with { HostChange = created with { IsDiffOptional = true } };
-        return HostChangeKind.HintsAtPrivileges(step.Command.Argv) ? StepHostResolver.AddEscalation(step, Request.Hosts) : step;
+        return HostChangeSteps.HintsAtPrivileges(step.Command.Argv) ? StepHostResolver.AddEscalation(step, KnownHosts) : step;
     }
 
     private PlannedProbe? CreateProbe(PlannedStep step)

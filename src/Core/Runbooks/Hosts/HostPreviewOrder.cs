@@ -1,7 +1,7 @@
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Previews;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
@@ -21,7 +21,7 @@ internal static class HostPreviewOrder
 
         bool LeavesListUnchanged(RunbookStep step)
         {
-            if (scope.Analyze(step) is null || !HostChangeKind.IsOnHosts(step))
+            if (scope.Analyze(step) is null || !HostKind.IsOnHosts(step))
                 return LeavesHostsPredictable(step, scope);
             return !HostCommandAnalyzer.ReadMatches(scope.SubstituteInputs(step)).Impacts
                 .Any(impact => probed.Calls.Any(call => call.Compose is not null || call.IsDisturbedBy(impact)));
@@ -33,11 +33,11 @@ internal static class HostPreviewOrder
     {
         if (scope.Analyze(step) is not { } facts)
             return false;
-        if (!HostChangeKind.IsOnHosts(step))
-            return ChangeKindRegistry.FindForStep(step) is { CanAffectHosts: false } || facts.Commands.All(PreviewScope.IsRead);
+        if (!HostKind.IsOnHosts(step))
+            return step.Cluster is not null || facts.Commands.All(PreviewScope.IsRead);
         if (HostCommandAnalyzer.Analyze(scope.SubstituteInputs(step), step.Cwd, step.Become, []) is not { PreviewProblem: null } effects)
             return false;
         return effects.Operations.All(operation => operation.Kind == HostOperationKind.Service)
-            || (HostChangeKind.IsUsedBy(step) && step is { When: null, Terminal: null });
+            || (HostChangeSteps.IsAutomatic(step) && step is { When: null, Terminal: null });
     }
 }

@@ -39,7 +39,7 @@ public static class JumpHostValidator
     /// <summary>Returns an error message if the database cannot be reached through its jump hosts, or null.</summary>
     public static string? ValidateChain(InventoryDatabase database, IReadOnlyDictionary<string, InventoryHost> inventory)
     {
-        var server = HostFieldDefinitions.Kind.CreateDefault($"the database {database.Name}");
+        var server = HostFieldDefinitions.Schema.CreateDefault($"the database {database.Name}");
         return ValidateChain(server with { Environment = database.Environment, JumpHost = database.JumpHost }, inventory);
     }
 }

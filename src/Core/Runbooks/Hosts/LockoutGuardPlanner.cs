@@ -1,10 +1,11 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -84,8 +85,8 @@ internal static class LockoutGuardPlanner
     {
         var hosts = step.Hosts.Select(host => host with
         {
-            BecomeMethod = request.Hosts[host.Name].BecomeMethod,
-            BecomeCredential = request.Hosts[host.Name].BecomeCredential,
+            BecomeMethod = request.Inventory.Get<InventoryHost>()[host.Name].BecomeMethod,
+            BecomeCredential = request.Inventory.Get<InventoryHost>()[host.Name].BecomeCredential,
         }).ToImmutableArray();
         var passwords = hosts.Select(host => host.BecomeCredential).OfType<string>()
             .Select(id => new CredentialUse(id, null, (int)StepCredential.MaxTtl.TotalSeconds));

@@ -1,7 +1,7 @@
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Hosts;

@@ -53,7 +53,7 @@ internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost
             if (ToPlannedHost(host, ref problem) is not { } plannedHost)
                 continue;
             if (connector.GetEffectiveUser(runbookStep.Become ?? runbookStep.Rollback?.Become) is not null
-                || HostChangeKind.MaySwitchUser(runbookStep))
+                || HostChangeSteps.MaySwitchUser(runbookStep))
                 plannedHost = plannedHost with { BecomeMethod = host.BecomeMethod, BecomeCredential = host.BecomeCredential };
             // Ansible starts its own shells, which load no profile.
             hosts.Add(connector.HandlesMultipleHosts

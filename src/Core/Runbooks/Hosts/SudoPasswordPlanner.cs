@@ -1,7 +1,8 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Sudo;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -42,7 +43,7 @@ internal static class SudoPasswordPlanner
     /// <summary>A missing password must not stop a command that sudo allows without one.</summary>
     private static string? FindPassword(PlannedHost host, PlanningRequest request)
     {
-        if (host.User == "root" || request.Hosts[host.Name].BecomeCredential is not { } id)
+        if (host.User == "root" || request.Inventory.Get<InventoryHost>()[host.Name].BecomeCredential is not { } id)
             return null;
         return request.HasCredential(id) ? id : null;
     }

@@ -84,7 +84,7 @@ public static class KubeClusterFieldDefinitions
             "NAME"),
     };
 
-    public static readonly TargetKind<KubernetesCluster> Kind = new()
+    public static readonly TargetSchema<KubernetesCluster> Schema = new()
     {
         Noun = "cluster",
         CreateDefault = name => new() { Name = name, Environment = TargetEnvironment.Dev, Server = KubernetesCluster.InClusterServer },

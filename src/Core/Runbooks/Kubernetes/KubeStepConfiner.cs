@@ -1,6 +1,6 @@
 using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Kubernetes;
@@ -24,7 +24,7 @@ internal static class KubeStepConfiner
             return planned;
 
         if (FindProblem(cluster, changed) is { } problem)
-            context.ClusterResolver.Problems.Set(planned.Number, problem);
+            StepClusterResolver.GetProblems(context).Set(planned.Number, problem);
         else if (cluster.WriteNamespaces.IsEmpty)
             cluster = cluster with { WriteNamespaces = [.. changed.DefaultIfEmpty(cluster.DefaultNamespace)] };
         return planned with { Cluster = cluster };

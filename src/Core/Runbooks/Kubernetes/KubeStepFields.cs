@@ -39,10 +39,10 @@ internal static class KubeStepFields
         GetDisplayValues = s => s.Cluster?.WriteNamespaces ?? [],
     };
 
-    /// <summary>Removes the runbook's cluster and namespace from a step that is not a command on the worker.</summary>
+    /// <summary>Removes the runbook's cluster and namespace from a step that is not a command on the worker, or that has another target.</summary>
     public static void RemoveInapplicableDefaults(RunbookStep step, RawMapReader reader)
     {
-        if (step.Ask is null && StepConnectorRegistry.FindByName(step.Connector) is { SupportsCluster: true })
+        if (step is { Ask: null, Target: null } && StepConnectorRegistry.FindByName(step.Connector) is { SupportsCluster: true })
             return;
         step.Cluster = reader.GetString(ClusterField);
         step.Namespace = reader.GetString(NamespaceField);

@@ -108,7 +108,7 @@ public static class RunbookLoader
             .Select(s => StepConnectorRegistry.FindByName(s.Step.Connector)?.GetRequiredFormat(s.Step) ?? default);
         var formats = connectorFormats.Prepend(fieldFormat)
             .Append(StepFolder.GetRequiredFormat(runbook))
-            .Append(HostChangeKind.GetRequiredFormat(runbook))
+            .Append(HostChangeSteps.GetRequiredFormat(runbook))
             .Append(RunbookValidator.GetRequiredFormatForValues(runbook))
             .Append(HereDocumentTemplates.GetRequiredFormat(runbook));
         return new RunbookLoadResult(runbook, []) { RequiredFormat = formats.MaxBy(format => format.Level) };

@@ -2,8 +2,8 @@ using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
@@ -50,7 +50,7 @@ internal sealed partial class RunbookValidator
 
     private void ValidateRollback(string path, RunbookStep step)
     {
-        if (!step.Files.IsEmpty && !(step.Rollback is { IsAutomatic: true } && HostChangeKind.IsOnHosts(step)))
+        if (!step.Files.IsEmpty && !(step.Rollback is { IsAutomatic: true } && HostKind.IsOnHosts(step)))
             AddError(path + ".files", "'files' lists what an automatic rollback restores, so the step needs 'hosts' and 'rollback: auto'.");
         if (GuardField.FindProblem(step) is { } guardProblem)
             AddError(path + ".guard", guardProblem);
@@ -131,7 +131,7 @@ internal sealed partial class RunbookValidator
             return;
         if (preview.IsAuto)
         {
-            if (FindAutoPreviewError(step) is { } error)
+            if (AutomaticPreview.FindProblem(step) is { } error)
                 AddError(path + ".preview", error);
             return;
         }
@@ -146,20 +146,6 @@ internal sealed partial class RunbookValidator
                     + "first host is updated.");
         else if (StepOutputSubstitution.GetReferencedOutputs(preview.Command).FirstOrDefault() is { } stepOutput)
             AddError(path + ".preview", $"{stepOutput} is an output of an earlier step. A preview can use only inputs and values.");
-    }
-
-    private static string? FindAutoPreviewError(RunbookStep step)
-    {
-        if (ChangeKindRegistry.FindForStep(step) is not { } kind)
-            return ChangeKindRegistry.NoPreviewMessage;
-        if (step.Terminal is not null)
-            return "`preview: auto` cannot be used in a step that shares shell variables with other steps, because the preview "
-                + "runs without them. Use inputs or values instead of shell variables.";
-        if (kind.FindPreviewProblem(step) is { } problem)
-            return problem;
-        return !kind.PreviewsWithOutputs && StepOutputSubstitution.GetReferencedOutputs(step.Command).FirstOrDefault() is { } output
-            ? $"The command uses {output}, which is an output of an earlier step. With `preview: auto`, it can use only inputs and values."
-            : null;
     }
 
     /// <summary>Validates a step's outputs and registers them so that later steps can refer to them.</summary>

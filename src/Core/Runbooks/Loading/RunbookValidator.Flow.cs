@@ -16,7 +16,7 @@ internal sealed partial class RunbookValidator
     public static FormatLevelRequirement GetRequiredFormatForValues(Runbook runbook)
     {
         var steps = runbook.EnumerateAllSteps().Select(entry => entry.Step).ToList();
-        var hostOutputs = steps.Where(HostChangeKind.IsOnHosts)
+        var hostOutputs = steps.Where(HostKind.IsOnHosts)
             .SelectMany(step => step.Outputs.Select(output => $"steps.{step.StepId}.{output.Name}")).ToHashSet(StringComparer.Ordinal);
         return steps.Exists(IsNew) ? new(FormatFeature.StepFlow, "lists, timestamps and the outputs of hosts as ordinary values") : default;
 
@@ -25,7 +25,7 @@ internal sealed partial class RunbookValidator
             var names = InputTemplateParser.GetReferencedNames(StepTemplateRewriter.GetTemplatedStrings(step)).ToList();
             return step.Outputs.Any(output => output.IsList)
                 || names.Contains(StepOutputSubstitution.Timestamp)
-                || (!HostChangeKind.IsOnHosts(step) && hostOutputs.Overlaps(names))
+                || (!HostKind.IsOnHosts(step) && hostOutputs.Overlaps(names))
                 || (step.When is { } when && hostOutputs.Overlaps(StepCondition.Parse(when, out _, out _)?.ReferencedNames ?? []));
         }
     }

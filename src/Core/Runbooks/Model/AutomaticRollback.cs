@@ -1,5 +1,6 @@
-using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
@@ -13,6 +14,14 @@ public static class AutomaticRollback
     /// <summary>The <c>rollback</c> of an ad hoc command that asks, in any environment, for the one that Cavra infers in prod.</summary>
     public const string OptionalKeyword = "auto-if-possible";
 
+    /// <summary>The rule that denies a <c>rollback: auto</c> which cannot work.</summary>
+    internal const string IrreversibleRuleId = "rollback.auto-irreversible";
+
+    internal const string Advice = "Cavra can roll it back if you set its rollback to 'auto'.";
+
+    private const string NoRollbackMessage =
+        "'rollback: auto' works only on hosts, Kubernetes clusters and databases. Add 'hosts', 'cluster: NAME' or 'database: NAME', or write a rollback command.";
+
     internal static readonly TextShape Shape = new(
         "Set to 'auto' to restore the files, services, Kubernetes objects or rows that the step changed.",
         32 * 1024, $"^{Keyword}$", "'auto', or a mapping such as {command: [...]}");
@@ -25,6 +34,6 @@ public static class AutomaticRollback
     {
         if (step.Ask is not null)
             return "A manual step cannot use 'rollback: auto'. Describe its rollback with 'rollback: {ask: TEXT}'.";
-        return ChangeKindRegistry.FindForStep(step) is { } kind ? kind.FindRollbackProblem(step) : ChangeKindRegistry.NoRollbackMessage;
+        return TargetKinds.Find<IUndoRules>(step) is { } rules ? rules.FindProblem(step) : NoRollbackMessage;
     }
 }

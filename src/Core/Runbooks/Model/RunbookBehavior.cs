@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Databases;
 
 namespace Cavra.Actors.Runbooks.Model;
 
@@ -72,7 +72,7 @@ public sealed class RunbookBehavior(Runbook runbook)
 
         static RunbookStep RemoveSql(RunbookStep step)
         {
-            if (ChangeKindRegistry.FindForStep(step) is not { HasParameters: true })
+            if (!DatabaseStepFields.HasSql(step))
                 return step;
             var empty = step.Command with { Argv = ["SELECT 1"] };
             return step with { Command = empty, Preview = step.Preview is { IsAuto: true } ? null : step.Preview };

@@ -1,5 +1,6 @@
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Runbooks.Model;
 
@@ -71,6 +72,9 @@ public sealed record RunbookStep
     /// <summary>The name of the database that receives the step's SQL, or null.</summary>
     public string? Database { get; internal set; }
 
+    /// <summary>The step's target as <c>KIND/NAME</c>, if its kind has no field of its own.</summary>
+    public string? Target { get; internal set; }
+
     /// <summary>The number of rows that the step's SQL can change, or null for no limit.</summary>
     public int? MaxRows { get; internal set; }
 
@@ -134,6 +138,9 @@ public sealed record RunbookStep
 
     /// <summary>The runbook whose steps replace this step. Always null after loading, when those steps have been included.</summary>
     internal UseStepDeclaration? Use { get; set; }
+
+    /// <summary>Lists the targets that the step names, apart from its hosts. The names can contain templates.</summary>
+    public IEnumerable<TargetReference> ListNamedTargets() => TargetReference.FromFields(Cluster, Database, Target);
 }
 
 /// <summary>The command that rolls back a step.</summary>

@@ -6,6 +6,7 @@ using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -150,6 +151,7 @@ internal static class StepFieldDefinitions
         DatabaseStepFields.Sql,
         DatabaseStepFields.Database,
         DatabaseStepFields.MaxRows,
+        TargetStepField.Definition,
         StepField.CreateStringField("become", StepFieldSchemas.UserNameShape, s => s.Become, (s, v) => s.Become = v) with
         {
             IsShared = true,

@@ -5,6 +5,7 @@ using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Runbooks.Model;
 
@@ -105,7 +106,7 @@ internal static class StepFieldSchemas
     };
 
     public static readonly ValueShape RollbackShape = new UnionShape(
-        "How to roll back the step: a mapping with a command, or 'auto' on hosts, Kubernetes clusters and PostgreSQL.",
+        "How to roll back the step: a mapping with a command, or 'auto' on hosts, Kubernetes clusters and databases.",
         RollbackCommandShape,
         AutomaticRollback.Shape);
 
@@ -275,11 +276,11 @@ internal static class StepFieldSchemas
 
     /// <summary>
     /// Reads a step's host selectors. A step that sets a connector but no hosts inherits the runbook's hosts only if that connector
-    /// requires hosts. A step that sets a cluster does not inherit them.
+    /// requires hosts. A step that sets a cluster or another target does not inherit them.
     /// </summary>
     public static ImmutableArray<string> ReadHosts(RawMapReader reader, RunbookStep step) =>
         reader.HasField("hosts") ? reader.GetStringOrList("hosts")
-        : reader.HasField("cluster") ? []
+        : reader.HasField("cluster") || reader.HasField(TargetReference.Field) ? []
         : reader.GetString("connector") is not { } connector || StepConnectorRegistry.FindByName(connector) is { RequiresHosts: true }
             ? step.Hosts
             : [];

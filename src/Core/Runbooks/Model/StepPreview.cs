@@ -1,9 +1,10 @@
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -34,7 +35,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             new TextShape("A regular expression.", 1024), 1, 16)));
 
     internal static readonly ValueShape Shape = new UnionShape(
-        "How to preview the step's changes: a mapping with a command, or 'auto' on hosts, Kubernetes clusters and PostgreSQL.",
+        "How to preview the step's changes: a mapping with a command, or 'auto' on hosts, Kubernetes clusters and databases.",
         new TextShape("Shows the difference that the step's command makes to each file, Kubernetes object or row.", 100,
             $"^{AutoValue}$", "auto, or a mapping with a command")
         {
@@ -74,8 +75,8 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
         { IsDryRun: true, HostChange.Probe: { } probe } =>
             [$"this step only lists what the command matches{(probe.IsPrivileged ? ", with the command's privileges" : "")}"],
         { HostChange.Probe: not null } => ["auto (list of matches)"],
-        { IsDryRun: true } => [ChangeKindRegistry.GetForStep(step).PreviewStepDescription],
-        { Preview.IsAuto: true } => [ChangeKindRegistry.GetForStep(step).PreviewDescription],
+        { IsDryRun: true } => [TargetKinds.Get<IPreviewRules>(step).Terms.StepDescription],
+        { Preview.IsAuto: true } => [TargetKinds.Get<IPreviewRules>(step).Terms.Description],
         { Preview: { } preview } => [format(preview.Command), .. preview.Ignore.Select(i => "ignoring lines that match " + i)],
         _ => [],
     };
@@ -172,6 +173,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             Cluster = step.Cluster,
             Namespace = step.Namespace,
             Database = step.Database,
+            Target = step.Target,
             MaxRows = step.MaxRows,
             Become = step.Become,
             Lock = step.Lock,
@@ -183,6 +185,6 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             Undo = step.Undo,
             SourceRunbooks = step.SourceRunbooks,
         };
-        return preview.IsAuto ? ChangeKindRegistry.GetForStep(step).RestrictToPreview(previewStep) with { IsDryRun = true } : previewStep;
+        return preview.IsAuto ? TargetKinds.Get<IPreviewRules>(step).Restrict(previewStep) with { IsDryRun = true } : previewStep;
     }
 }

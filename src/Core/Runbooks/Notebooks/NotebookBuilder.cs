@@ -73,7 +73,7 @@ public sealed partial class NotebookBuilder
     {
         var hosts = block.Hosts.Select(h => NotebookPlaceholders.Fill(h, _values)).ToImmutableArray();
         var texts = block.Hosts.Prepend(block.Template)
-            .Concat(new[] { block.Rollback, block.Cluster, block.Namespace, block.Database }.OfType<string>());
+            .Concat(new[] { block.Rollback, block.Cluster, block.Namespace, block.Database, block.Target }.OfType<string>());
         var isSql = block.Shell == CommandBlock.SqlShell;
         var placeholders = texts.SelectMany(NotebookPlaceholders.Find).Where(p => !isSql || NotebookPlaceholders.IsUsableInSql(p))
             .Select(p => new BlockPlaceholder(p.Name, p.Text))
@@ -87,6 +87,7 @@ public sealed partial class NotebookBuilder
             Rollback = isSql && block.Rollback is { } sql ? NotebookPlaceholders.FillSql(sql, _values) : FillOptional(block.Rollback),
             Database = FillOptional(block.Database),
             Cluster = FillOptional(block.Cluster),
+            Target = FillOptional(block.Target),
             Namespace = FillOptional(block.Namespace),
             Hosts = hosts,
             Placeholders = [.. placeholders.Select(AddSavedValue)],

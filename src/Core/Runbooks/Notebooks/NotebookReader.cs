@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Runbooks.Notebooks;
 
@@ -53,6 +54,7 @@ internal static class NotebookReader
         Hosts = found.Block?.Hosts ?? [],
         Cluster = GetField(found.Block, "cluster"),
         Namespace = GetField(found.Block, "namespace"),
+        Target = GetField(found.Block, TargetReference.Field),
         Become = GetField(found.Block, "become"),
         Timeout = GetField(found.Block, "timeout") ?? (CommandWarnings.NeverExits(found.Command) ? CommandWarnings.ShortTimeout : null),
         Rollback = found.Rollback,

@@ -20,7 +20,8 @@ public static class SavedValueAuthors
     /// <summary>Returns the people whose values a request to run a block contains. Values in variables are part of the shell state instead.</summary>
     public static ImmutableArray<ValueSupplier> FindSuppliers(CommandBlock block, AdHocCommand command, NotebookProgress progress)
     {
-        var request = string.Join('\n', [command.Text, command.Rollback, command.Cluster, command.Namespace, command.Database, .. command.Hosts]);
+        string?[] texts = [command.Text, command.Rollback, command.Cluster, command.Namespace, command.Database, command.Target, .. command.Hosts];
+        var request = string.Join('\n', texts);
         var names = block.Placeholders.Select(p => p.Name).Where(name => name[0] != '$').ToHashSet(StringComparer.Ordinal);
         var suppliers = new List<ValueSupplier>();
         foreach (var saved in progress.Values.Where(v => names.Contains(v.Name)))

@@ -1,6 +1,7 @@
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Targets;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
@@ -16,7 +17,8 @@ internal static class ConnectorFieldValidator
             .Concat(connector.RequiresHosts ? ValidateHostStepFields(step, connector) : ValidateWorkerStepFields(step, connector))
             .Concat(ValidateFolderField(step, connector))
             .Concat(KubeStepFields.ValidateStep(step))
-            .Concat(DatabaseStepFields.ValidateStep(step));
+            .Concat(DatabaseStepFields.ValidateStep(step))
+            .Concat(TargetStepField.ValidateStep(step));
         return step.Inventory.IsEmpty || connector.HandlesMultipleHosts ? problems
             : problems.Append(("inventory", "The inventory field requires connector: ansible."));
     }

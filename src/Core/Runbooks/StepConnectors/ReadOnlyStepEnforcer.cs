@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 
@@ -24,7 +24,7 @@ public static class ReadOnlyStepEnforcer
 
     /// <summary>Returns whether read-only enforcement would restrict anything in this step.</summary>
     internal static bool HasAnythingToRestrict(PlannedStep step) => !step.Services.IsDefaultOrEmpty || !step.Writable.IsDefaultOrEmpty
-        || ChangeKindRegistry.FindForStep(step) is { CanEnforceReads: true }
+        || KubeStepRules.CanEnforceReads(step)
         || ListCommands(step).Select(StepConnectorRegistry.GetForStep(step).ToPolicyCommand).Any(ReadOnlySqlClientRewriter.ContainsSqlClientCall);
 
     /// <summary>

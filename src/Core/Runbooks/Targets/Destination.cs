@@ -2,7 +2,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Targets;
 
-/// <summary>A host, cluster or database that a worker must reach.</summary>
+/// <summary>A target that a worker must reach.</summary>
 /// <param name="Name">A host's name, or the kind and name of another target.</param>
 /// <param name="Segment">The network segment that the inventory names, or null.</param>
 /// <param name="IsIdentified">Whether a host key or verified certificate tells it from a machine with the same address in another network.</param>
@@ -15,7 +15,7 @@ public sealed record Destination(string Name, string? Segment, bool IsIdentified
 
     /// <summary>Lists each destination of the steps once.</summary>
     public static IEnumerable<Destination> List(IEnumerable<PlannedStep> steps) =>
-        steps.Where(step => step.Omitted is null).SelectMany(step => StepTarget.ForStep(step).Destinations).Distinct();
+        steps.Where(step => step.Omitted is null).SelectMany(step => TargetKinds.DescribeAccess(step).Destinations).Distinct();
 
     /// <summary>The worker connects to the first jump host, so its segment takes precedence.</summary>
     internal static string? FindSegment(PlannedHost? host) => host is null ? null : FindSegment(host.Jump) ?? host.NetworkSegment;

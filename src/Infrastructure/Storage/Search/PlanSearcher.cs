@@ -5,6 +5,7 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Sessions;
 using Cavra.Actors.Storage.Teams;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Storage.Search;
 
@@ -76,7 +77,7 @@ internal sealed class PlanSearcher(DatabaseExecutor database, PlanIndexer indexe
     /// <summary>Returns a filter that tests the plan of each scanned run for changes. Returns null for any other search.</summary>
     internal async Task<SessionFilter?> ResolveChangesAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
     {
-        if (filter is not { OnlyChanges: true, Text: null, Host: null, Cluster: null, Database: null, ReadableEnvironments: null })
+        if (filter is not { OnlyChanges: true, Text: null, Host: null, Targets: [], ReadableEnvironments: null })
             return null;
         await indexer.CatchUpAsync(tenant, cancellationToken);
         return filter with { RequiredPlans = new(Quote(PlanSearchTerms.ChangeTag), Digests: null) };
@@ -99,11 +100,9 @@ internal sealed class PlanSearcher(DatabaseExecutor database, PlanIndexer indexe
         if (filter.OnlyChanges)
             yield return PlanSearchTerms.ChangeTag;
         if (filter is { OnlyChanges: true, Host: { } host })
-            yield return CreateTag(AccessTarget.HostKind, host);
-        if (filter.Cluster is { } cluster)
-            yield return CreateTag(AccessTarget.ClusterKind, cluster);
-        if (filter.Database is { } name)
-            yield return CreateTag(AccessTarget.DatabaseKind, name);
+            yield return CreateTag(TargetKindNames.Host, host);
+        foreach (var named in filter.Targets)
+            yield return CreateTag(named.Kind, named.Name);
 
         string CreateTag(string kind, string target) => PlanSearchTerms.CreateTargetTag(AccessTarget.CreateKey(kind, target), filter.OnlyChanges);
     }

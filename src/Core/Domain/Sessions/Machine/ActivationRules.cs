@@ -1,8 +1,10 @@
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -20,7 +22,7 @@ internal static class ActivationRules
     {
         if (!HasWrittenRollback(step) || !step.Command.Equals(step.Rollback!.Command))
             return false;
-        if (ChangeKindRegistry.FindForStep(step) is { HasSelfInverseCommands: true })
+        if (SqlStepRules.IsSql(step))
             return false;
         var effects = HostCommandAnalyzer.Analyze(step, step.Command);
         return effects.Operations.All(operation => operation.Kind is not (HostOperationKind.Edit or HostOperationKind.Move));
@@ -30,21 +32,20 @@ internal static class ActivationRules
     public static bool RestoresContent(PlannedStep step)
     {
         if (step.Rollback is { Automatic: true })
-            return ChangeKindRegistry.GetForStep(step).RestoresContent(step);
+            return HostUndoRules.RestoresContent(step);
         return HasWrittenRollback(step) && !IsOwnRollback(step) && !ReloadDetector.IsRestartOrReload(ToRollbackStep(step));
     }
 
     /// <summary>Lists the hosts on which a step acts, or else a key for its other target.</summary>
     public static IEnumerable<string> ListPlaces(PlannedStep step)
     {
-        if (ChangeKindRegistry.FindForStep(step) is { } kind)
-            return kind.ListPlaces(step);
+        if (TargetKinds.FindForStep(step) is not null || step.HasTargets)
+            return step.ListTargets().Select(target => target.DisplayName);
         var changesWorker = !step.Writable.IsDefaultOrEmpty || StepConnectorRegistry.FindForStep(step) is { HasMachineAccess: true };
         return changesWorker ? ["the worker"] : [];
     }
 
-    public static bool MayConfigure(PlannedStep change, PlannedStep reload) =>
-        ChangeKindRegistry.FindForStep(reload)?.MayBeConfiguredBy(change) == true;
+    public static bool MayConfigure(PlannedStep change, PlannedStep reload) => SqlStepRules.MayBeConfiguredBy(reload, change);
 
     private static bool HasWrittenRollback(PlannedStep step) => step is { Rollback: { Automatic: false, Ask: null }, IsProvenReadOnly: false };
 

@@ -1,5 +1,5 @@
-using Cavra.Actors.Runbooks.ReversibleChanges;
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -36,7 +36,7 @@ internal static class InterruptedStepAnalyzer
     /// <summary>Returns whether the step does all of its work in processes on the worker, so that the work ends when they exit.</summary>
     public static bool RunsOnlyOnWorker(PlannedStep step) =>
         StepConnectorRegistry.FindForStep(step) is { RunsOnWorker: true } && step.Network.IsDefaultOrEmpty && step.Services.IsDefaultOrEmpty
-        && ChangeKindRegistry.FindForStep(step)?.OutlivesWorker(step) != true;
+        && !MayContinueAtTarget(step);
 
     /// <summary>Describes what an operator must verify before it is safe to roll back.</summary>
     public static string DescribeRollbackPrecheck(PlannedStep step, StepProgress progress, string worker)
@@ -45,10 +45,17 @@ internal static class InterruptedStepAnalyzer
             return $"'systemctl list-jobs' on worker {worker} shows no job for {PauseMessages.FormatNameList([.. step.Services])}";
         var unknown = progress.Hosts.Values.Where(h => h.Outcome == StepOutcome.Unknown).Select(h => h.Host).ToList();
         var unknownHosts = unknown.Count == 0 ? null : PauseMessages.FormatNameList(unknown);
-        if (ChangeKindRegistry.FindForStep(step)?.DescribeFinishedWork(step, worker, unknownHosts) is { } finished)
+        if (TargetKinds.Find<IInterruptionRules>(step)?.DescribeFinishedWork(step, worker, unknownHosts) is { } finished)
             return finished;
         var location = step.Network.IsDefaultOrEmpty ? "" : $" at {PauseMessages.FormatNameList([.. step.Network])}";
         return StepConnectorRegistry.FindForStep(step)?.DescribeFinishedWork(location)
             ?? $"its processes on worker {worker} have ended" + (location.Length == 0 ? "" : $" and its requests{location} have finished");
+    }
+
+    private static bool MayContinueAtTarget(PlannedStep step)
+    {
+        if (TargetKinds.Find<IInterruptionRules>(step) is { } rules)
+            return rules.OutlivesWorker(step);
+        return step.HasTargets || TargetKinds.FindForStep(step) is not null;
     }
 }

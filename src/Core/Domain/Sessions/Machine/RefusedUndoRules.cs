@@ -3,13 +3,14 @@ using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
-/// Rules for a step that may run although its target cannot save it (<see cref="ChangeKind.IsUndoOptional"/>). A host can also save it only for
+/// Rules for a step that may run although its target cannot save it (<see cref="IMissingUndoRules.IsUndoOptional"/>). A host can also save it only for
 /// a requested undo. Such an undo is <em>offered</em>, and rollbacks treat the step like an unsaved one.
 /// </summary>
 internal static class RefusedUndoRules
@@ -123,13 +124,13 @@ internal static class RefusedUndoRules
     public static bool DestroysData(Session session, PlannedStep step) =>
         FindUnsaved(session, step) is { DestroysData: true } || StepEffectAnalyzer.DestroysData(step);
 
-    private static bool IsOptional(PlannedStep step) => ChangeKindRegistry.FindForStep(step)?.IsUndoOptional(step) == true;
+    private static bool IsOptional(PlannedStep step) => TargetKinds.Find<IMissingUndoRules>(step)?.IsUndoOptional(step) == true;
 
     private static bool IsOnlyOffered(PlannedStep step) => step.Rollback is { IsOnlyOffered: true };
 
     private static string? ExplainMissingUndo(Session session, PlannedStep step) =>
         session.Plan.RunbookId == AdHocCommand.RunbookId && step is { Rollback: null, Undo: null, IsChange: true }
-            ? ChangeKindRegistry.FindForStep(step)?.ExplainMissingUndo(step)
+            ? TargetKinds.Find<IMissingUndoRules>(step)?.Explain(step)
             : null;
 
     private static UnsavedChange? FindUnsaved(Session session, PlannedStep step) =>

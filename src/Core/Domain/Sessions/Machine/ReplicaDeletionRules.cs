@@ -1,6 +1,6 @@
 using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks.Approvals;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -12,7 +12,7 @@ internal static class ReplicaDeletionRules
         new("two-key.only-replica", "Deleting a pod needs two approvals, unless Cavra has seen another ready replica of its Deployment.");
 
     public static bool NeedsTwoApprovals(Session session, PlannedStep step) =>
-        ChangeKindRegistry.FindForStep(step)?.NeedsSpareReplica(step) == true
+        KubeStepRules.NeedsSpareReplica(step)
         && session.Steps[step.Number - 1].Inspection?.Findings is not { IsSpareReplica: true };
 
     public static (string Quorum, ImmutableArray<RuleHit> Rules) Apply(

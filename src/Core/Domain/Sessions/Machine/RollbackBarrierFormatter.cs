@@ -1,4 +1,5 @@
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -39,7 +40,7 @@ internal static class RollbackBarrierFormatter
     }
 
     private static IEnumerable<string> ListWrittenPlaces(PlannedStep step) =>
-        step.Rollback is { Automatic: true } ? ChangeKindRegistry.GetForStep(step).ListWrittenPlaces(step) : [];
+        step.Rollback is { Automatic: true } ? TargetKinds.Get<IUndoRiskRules>(step).ListWrittenPlaces(step) : [];
 
     private static string FormatSteps(Session session, ImmutableArray<int> numbers) =>
         PauseMessages.FormatNameList([.. numbers.Select(session.Labels.MentionWithName)]);

@@ -1,7 +1,7 @@
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
@@ -40,7 +40,7 @@ internal static class SessionFrameFactory
             RunbookVersion = plan.RunbookVersion,
             RunbookDigest = plan.RunbookDigest,
             ValidationMode = plan.ValidationMode,
-            Requester = plan.Steps.Any(step => ChangeKindRegistry.FindForStep(step) is { NeedsRequester: true }) ? session.RequestedBy : null,
+            Requester = plan.Steps.Any(KubeStepRules.NeedsRequester) ? session.RequestedBy : null,
         };
     }
 

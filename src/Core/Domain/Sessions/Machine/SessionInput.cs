@@ -6,7 +6,6 @@ using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers.Channel;
@@ -74,7 +73,7 @@ internal readonly record struct DecisionContext(
     public TargetReply? Targets { get; init; }
 
     /// <summary>The tenant's current hosts and clusters. If null, every step keeps the ones in its plan.</summary>
-    public CurrentInventory? Inventory { get; init; }
+    public TargetInventory? Inventory { get; init; }
 
     /// <summary>The ticket's current change record and related facts, or null if they were not looked up for this decision.</summary>
     public ChangeLookup? ChangeLookup { get; init; }

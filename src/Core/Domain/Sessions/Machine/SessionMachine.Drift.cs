@@ -2,6 +2,7 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Hosts.Probes;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -32,7 +33,7 @@ internal static partial class SessionMachine
         var stop = session.Plan.Steps[recheck.WaitingStep - 1];
         var restarts = RunOutage.Find(session)?.SelectRestarts() ?? [];
         var wantsPreview = recheck.Kind == RecheckKind.BeforeStop
-            ? ListsMatches(later) || recheck.WaitingAttempt > 1
+            ? HostPreviews.ListsMatches(later) || recheck.WaitingAttempt > 1
             : ProbeScript.IsCheckedBeforeRun(later);
         if (restarts.IsEmpty && wantsPreview && objection.Reason == StepReason.DigestMismatch && CanPreviewAgain(session, later))
         {
@@ -74,7 +75,7 @@ internal static partial class SessionMachine
         if (step.OnFailure == OnFailure.Rollback && outage.IsEndedBy(RollbackStepSelector.SelectStepsAfterFailure(session, step.Number)))
             return false;
         var isOutdated = progress is { Reason: StepReason.DigestMismatch, MayHaveActed: false };
-        var asksForApproval = step.Inspection is not null || ListsMatches(step);
+        var asksForApproval = step.Inspection is not null || HostPreviews.ListsMatches(step);
         if (canAsk && isOutdated && asksForApproval && CanPreviewAgain(session, step))
             AskAgain(turn, ListOutdatedSteps(session, step));
         else

@@ -1,5 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Events;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Previews;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -26,7 +28,7 @@ internal static partial class SessionMachine
             || InspectionFold.FindProgress(session, step) is not { } preview)
             return false;
         var isUpgraded = progress.WorkerRelease is { } release && preview.WorkerRelease != release;
-        var canListAgain = ListsMatches(step) && CanPreviewAgain(session, step);
+        var canListAgain = HostPreviews.ListsMatches(step) && CanPreviewAgain(session, step);
         if (!isUpgraded && !canListAgain)
             return false;
         AskAgain(turn, ListOutdatedSteps(session, step));
@@ -36,14 +38,11 @@ internal static partial class SessionMachine
     private static bool CanPreviewAgain(Session session, PlannedStep step) =>
         InspectionFold.FindProgress(session, step) is { } preview && session.Steps[preview.Number - 1].Attempt < MaxListAttempts;
 
-    private static bool ListsMatches(PlannedStep step) => ChangeKindRegistry.GetForStep(step).ListsMatches(step);
-
     /// <summary>Lists a step, its preview and the later steps that one new approval should cover too.</summary>
     private static int[] ListOutdatedSteps(Session session, PlannedStep step)
     {
-        var kind = ChangeKindRegistry.GetForStep(step);
         var later = session.Plan.Steps.Skip(step.Number)
-            .Where(other => session.Steps[other.Number - 1].State == StepState.Approved && kind.SharesPreview(step, other));
+            .Where(other => session.Steps[other.Number - 1].State == StepState.Approved && HostPreviews.AreShared(step, other));
         return [InspectionFold.FindProgress(session, step)!.Number, step.Number, .. later.Select(other => other.Number)];
     }
 
@@ -74,7 +73,7 @@ internal static partial class SessionMachine
         var step = turn.Session.Plan.Steps[number - 1];
         if (turn.Session.Steps[number - 1].Reason != StepReason.DigestMismatch || step.Preview is not { IsAuto: true })
             return false;
-        if (!ChangeKindRegistry.GetForStep(step).PausesAtMismatch(step))
+        if (!TargetKinds.Get<IPreviewRules>(step).PausesAtMismatch(step))
             return false;
         PauseUnlessUnattended(
             turn, number, SessionReason.StepFailed,

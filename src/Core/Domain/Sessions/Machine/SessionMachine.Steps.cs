@@ -2,7 +2,7 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -319,8 +319,7 @@ internal static partial class SessionMachine
     {
         if (session.Plan.RunbookId != AdHocCommand.RunbookId || step.OnFailure is not (OnFailure.Pause or OnFailure.Continue))
             return false;
-        var hasNotRun = ChangeKindRegistry.FindForStep(step) is not { IsTransactional: true }
-            && session.Steps[step.Number - 1].Outcome == StepOutcome.NotRun;
+        var hasNotRun = !SqlStepRules.IsTransactional(step) && session.Steps[step.Number - 1].Outcome == StepOutcome.NotRun;
         return (hasNotRun || step.Number == session.Steps.Length) && RollbackStepSelector.SelectAllSteps(session).IsEmpty;
     }
 

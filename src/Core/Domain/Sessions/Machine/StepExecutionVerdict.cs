@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
@@ -30,8 +30,7 @@ internal sealed record StepExecutionVerdict(StepOutcome Outcome, StepReason? Rea
             StepOutcome.Unknown => new(StepOutcome.Unknown, IsCausedByWorkerLoss(frame.Reason) ? StepReason.WorkerLost : frame.Reason),
             StepOutcome.NotRun => new(StepOutcome.NotRun, frame.Reason ?? StepReason.SandboxError),
             // A rollback such as `SET balance = balance - 10` must not follow a transaction that was not committed.
-            _ when frame.IsUnchanged && ChangeKindRegistry.FindForStep(step) is { IsTransactional: true } =>
-                CreateUnchanged(StepOutcome.NotRun, frame),
+            _ when frame.IsUnchanged && SqlStepRules.IsTransactional(step) => CreateUnchanged(StepOutcome.NotRun, frame),
             _ when StepHostFold.AreAllUnchanged(progress.Hosts) => CreateUnchanged(StepOutcome.Failed, frame),
             _ when !step.Hosts.IsDefaultOrEmpty => new(
                 isRollback || progress.Hosts.Values.Any(h => h.MayHaveActed) ? StepOutcome.Failed : StepOutcome.NotRun,

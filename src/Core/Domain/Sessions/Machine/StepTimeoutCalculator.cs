@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -35,6 +35,6 @@ internal static class StepTimeoutCalculator
         if (!isRollback && step.OnUnhealthy is not null)
             seconds += HealthCheckSeconds;
         var isRestore = isRollback ? step.Rollback!.Automatic : step.Undo is not null;
-        return ChangeKindRegistry.FindForStep(step)?.ExtendTimeout(step, seconds, isRestore) ?? seconds;
+        return HostChangeSteps.ExtendTimeout(step, seconds, isRestore);
     }
 }

@@ -165,7 +165,7 @@ internal static class WorkerMoveRules
             var progress = session.Steps[step.Number - 1];
             var inspection = progress.InspectedAttempt == progress.Attempt ? progress.Inspection : null;
             var latest = progress.Dispatched ? progress : inspection;
-            var answered = StepTarget.ForStep(step).Destinations.Where(target => target.HasOwnResult
+            var answered = TargetKinds.DescribeAccess(step).Destinations.Where(target => target.HasOwnResult
                 ? latest?.Hosts.GetValueOrDefault(target.Name) is { State: StepState.Succeeded or StepState.Failed }
                 : latest is { State: StepState.Succeeded or StepState.Failed });
             return latest is null ? [] : answered.Except(ListUnreached(step, latest, latest.Reason));
@@ -207,27 +207,27 @@ internal static class WorkerMoveRules
     /// <summary>Private addresses repeat, so a run stays in its segment unless everything that it connects to proves its identity.</summary>
     private static string? FindFixedSegment(Session session)
     {
-        var isIdentified = session.Plan.Steps.All(step => step.Network.IsEmpty || StepTarget.ForStep(step).IsInInventory)
+        var isIdentified = session.Plan.Steps.All(step => step.Network.IsEmpty || step.HasTargets)
             && Destination.List(session.Plan.Steps).All(target => target.IsIdentified || target.Segment is not null);
         return isIdentified ? null : session.Placement.Choice!.Segment;
     }
 
     /// <summary>Returns whether no step has changed anything, or left files on the worker.</summary>
     private static bool CanLeave(Session session) => session.Plan.Steps.All(step =>
-        !session.Steps[step.Number - 1].MayHaveActed || (!step.IsChange && StepTarget.ForStep(step).IsInInventory));
+        !session.Steps[step.Number - 1].MayHaveActed || (!step.IsChange && step.HasTargets));
 
     private static List<Destination> ListRemaining(Session session, PlannedStep step)
     {
         var hosts = session.Steps[step.Number - 1].Hosts;
         var failed = WaveRules.GetFailedHosts(session, step);
-        return [.. StepTarget.ForStep(step).Destinations.Where(target => !failed.Contains(target.Name) || hosts.ContainsKey(target.Name))
+        return [.. TargetKinds.DescribeAccess(step).Destinations.Where(target => !failed.Contains(target.Name) || hosts.ContainsKey(target.Name))
             .Where(target => IsUnstarted(session, step, target) || IsUnreached(hosts[target.Name]))];
     }
 
     /// <param name="reason">Why the step did not run, for a target that is no host.</param>
     private static List<Destination> ListUnreached(PlannedStep step, StepProgress progress, StepReason? reason) =>
     [
-        .. StepTarget.ForStep(step).Destinations.Where(target => target.HasOwnResult
+        .. TargetKinds.DescribeAccess(step).Destinations.Where(target => target.HasOwnResult
             ? IsUnreached(progress.Hosts.GetValueOrDefault(target.Name))
             : reason == StepReason.Unreachable),
     ];

@@ -1,7 +1,8 @@
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Undo;
@@ -48,7 +49,9 @@ internal static class LaterReloadFinder
     {
         if (!reload.FollowsInJob(change) || !reload.MayRead(change) || reload.Run.Plan.Environment != change.Run.Plan.Environment)
             return false;
-        if (change is { IsWritten: false, Kind.IsLiveOnceRestored: true })
+
+        // Restored rows take effect without a reload.
+        if (!change.IsWritten && SqlStepRules.IsSql(change.Step))
             return false;
         var hasOwnFiles = reload.Run.Plan.Steps.Take(reload.Step.Number - 1).Any(ActivationRules.RestoresContent);
         var hasOwnReload = change.Run.Plan.Steps.Skip(change.Step.Number).Any(ReloadDetector.IsRestartOrReload);

@@ -3,7 +3,9 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Undo;
@@ -18,9 +20,9 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
 
     public bool IsWritten => Step.Rollback is { Automatic: false };
 
-    public ChangeKind Kind => ChangeKindRegistry.GetForStep(Step);
+    public ITargetKind? Kind => TargetKinds.FindForStep(Step);
 
-    public bool RestoresFiles => HostChangeRules.IsRestoredOnHosts(Step) && Kind.ListRestoredObjects(Step).Any();
+    public bool RestoresFiles => HostChangeRules.IsRestoredOnHosts(Step) && HostUndoRules.ListRestoredPaths(Step).Any();
 
     /// <summary>Whether the undo runs the step's own command again, instead of reversing it.</summary>
     public bool IsRepeated { get; init; }
@@ -28,7 +30,8 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
     /// <summary>Whether the requester has selected the objects that <see cref="ChangeFindings.Kept"/> names.</summary>
     public bool DeletesKept { get; init; }
 
-    public bool IsIrreversible => Step.OfferedUndo is null && IrreversibleChangeRules.IsIrreversible(Run, Step.Number) && !Kind.IsMaintenance(Step);
+    public bool IsIrreversible =>
+        Step.OfferedUndo is null && IrreversibleChangeRules.IsIrreversible(Run, Step.Number) && Risks?.IsMaintenance(Step) != true;
 
     /// <summary>Whether the change is irreversible by its nature or its author's word, and not merely because Cavra does not know it.</summary>
     public bool IsKnownIrreversible
@@ -44,7 +47,7 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
 
     /// <summary>Whether reversing the change may remove data that exists nowhere else. Only its author knows what a written rollback does.</summary>
     public bool MayHoldOnlyCopy =>
-        IsWritten && Step.Action is not StepAction.Edit ? ActivationRules.RestoresContent(Step) : Kind.MayHoldOnlyCopy(Step);
+        IsWritten && Step.Action is not StepAction.Edit ? ActivationRules.RestoresContent(Step) : Risks?.MayHoldOnlyCopy(Step) != false;
 
     /// <summary>Identifies the change for a requester. The copies of a queued line on its hosts are selected together.</summary>
     public string SelectionId => FormattableString.Invariant($"{Run.Id}/{Step.LineNumber}");
@@ -61,6 +64,9 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
     public (DateTimeOffset Time, long Run, int Step) Position => (StartedAt, Run.Id.Value, Step.Number);
 
     public IEnumerable<string> Places => Hosts is [null] ? ActivationRules.ListPlaces(Step) : Hosts.OfType<string>();
+
+    /// <summary>A command without a target can still call kubectl, with credentials of its own.</summary>
+    private IUndoRiskRules? Risks => Step.HasTargets ? TargetKinds.Find<IUndoRiskRules>(Step) : TargetKinds.Get<IUndoRiskRules>(Step);
 
     /// <summary>Converts hosts in the order of their step to the form of <see cref="Hosts"/>.</summary>
     public static ImmutableArray<string?> ToHosts(PlannedStep step, IEnumerable<string> names) =>
@@ -90,7 +96,7 @@ internal sealed record RunChange(Session Run, PlannedStep Step, ImmutableArray<s
         Places.Intersect(other.Places, StringComparer.Ordinal).Any() || ActivationRules.MayConfigure(other.Step, Step);
 
     public bool MayShareObjects(RunChange other) =>
-        Places.Intersect(other.Places, StringComparer.Ordinal).Any() && Kind.MayShareObjects(Step, other.Step);
+        Places.Intersect(other.Places, StringComparer.Ordinal).Any() && Risks?.MayShareObjects(Step, other.Step) != false;
 
     public bool SharesHostWith(RunChange other) => Hosts.OfType<string>().Intersect(other.Hosts, StringComparer.Ordinal).Any();
 

@@ -1,5 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Undo;
@@ -41,7 +43,7 @@ internal sealed class UndoPartBuilder
 
     private void AddChange(RunChange change, string? host, RunChange? previous)
     {
-        var target = new Target(host, change.Kind, change.Kind.GetUndoScope(change.Step));
+        var target = new Target(host, change.Kind, TargetKinds.Find<IUndoRules>(change.Step)?.GetScope(change.Step));
         if (change.IsWritten)
         {
             // The rollback may touch the same rows or objects, so older changes cannot be restored ahead of it.
@@ -61,7 +63,7 @@ internal sealed class UndoPartBuilder
         group.Changes.Add(change);
     }
 
-    private static bool MustKeepOrder(RunChange change) => change.Kind.MustKeepUndoOrder(change.Step);
+    private static bool MustKeepOrder(RunChange change) => HostUndoRules.MustKeepOrder(change.Step);
 
     /// <summary>A restart joins its host's last group if that has the right user, and otherwise follows it.</summary>
     private void AddRestarts(List<LaterRestart> restarts)
@@ -156,7 +158,7 @@ internal sealed class UndoPartBuilder
         Credentials = WrittenRollbackBuilder.ListDeclaredCredentials(change.Step),
     };
 
-    private sealed record Target(string? Host, ChangeKind Kind, string? Scope);
+    private sealed record Target(string? Host, ITargetKind? Kind, string? Scope);
 
     /// <summary>What one step does on one target.</summary>
     private sealed record Group(Target Target, Session Run)

@@ -2,7 +2,7 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Undo;
@@ -50,5 +50,5 @@ internal sealed class UndoWarningFormatter(List<RunChange> undone)
         return plan.RunbookId == AdHocCommand.RunbookId && plan.Steps.All(HasOnePlaceForAccess) && _places.IsSupersetOf(places);
     }
 
-    private static bool HasOnePlaceForAccess(PlannedStep step) => ChangeKindRegistry.FindForStep(step) is not { HasPartialAccess: true };
+    private static bool HasOnePlaceForAccess(PlannedStep step) => !KubeStepRules.HasPartialAccess(step);
 }

@@ -1,6 +1,6 @@
 using Cavra.Actors.Access;
 using Cavra.Actors.Domain.Sessions.Undo;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -60,7 +60,7 @@ public static class PlanSearchTerms
 
     private static IEnumerable<string> ListTexts(PlannedStep step)
     {
-        var objects = ChangeKindRegistry.FindForStep(step)?.ListSearchTexts(step) ?? [];
+        var objects = HostChangeSteps.ListSearchTexts(step);
         return [step.Name, .. objects, step.Copy?.Path ?? "", step.GetDisplayCommand().ToString(), .. step.Targets];
     }
 

@@ -1,5 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Runbooks.ReversibleChanges;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
@@ -11,7 +11,7 @@ internal static class PrivateEditFinder
     public static IEnumerable<int> ListSteps(Session session)
     {
         var edits = session.Plan.Steps.Select(step => InspectionFold.WithEstimate(session, step))
-            .Where(step => ChangeKindRegistry.FindForStep(step)?.MayShowPrivateContent(step) == true && !IsReportedPublic(session, step))
+            .Where(step => HostContentDetector.MayShowContent(step) && !IsReportedPublic(session, step))
             .ToList();
         var previewIds = edits.Select(step => step.Preview?.PreviewStepId).OfType<string>().ToHashSet(StringComparer.Ordinal);
         var previews = session.Plan.Steps.Where(step => step.StepId is { } id && previewIds.Contains(id));

@@ -61,6 +61,7 @@ public static class StepViewBuilder
             Probe = planned.HostChange?.Probe,
             Undo = planned.Undo,
             Database = planned.Database,
+            Target = planned.Target?.ToReference(),
             Fields = PlannedStepFields.GetDisplayValues(planned),
         };
 

@@ -5,6 +5,7 @@ using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Probes;
 using Cavra.Actors.Hosts.Scripts;
 using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 

@@ -1,0 +1,54 @@
+using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Databases;
+
+/// <summary>Recognizes the SQL whose rows the worker can preview and save.</summary>
+internal static class RowChangeDetector
+{
+    /// <summary>Returns why a step cannot have an automatic preview or rollback in its database, or null.</summary>
+    public static string? FindProblem(PlannedStep step, PlannedDatabase database)
+    {
+        if (!database.AllowPreviews || database.Writer is null)
+        {
+            return $"The database {database.Name} does not allow automatic previews and rollbacks. They need a write credential, and an admin "
+                + $"must enable them with `cavra db edit {database.Name} --allow-previews`.";
+        }
+
+        if (step.Undo is not null || IsRowChange(step.Command, database.IsPostgres))
+            return null;
+        if (!database.IsPostgres)
+            return $"For an automatic preview or rollback on MySQL and MariaDB, {MySqlRowScript.SupportedClause}.";
+        return "Automatic previews and rollbacks work only for INSERT, UPDATE, DELETE or MERGE, with a value for each parameter. "
+            + "The step can also have queries that call only known functions, and settings such as lock_timeout.";
+    }
+
+    /// <summary>Returns whether the SQL of a step that is not planned yet seems to change rows, whatever its inputs are.</summary>
+    public static bool IsRowChange(RunbookStep step) => IsRowChange(SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]));
+
+    /// <summary>Returns whether the statements, apart from settings and queries, seem to change rows. The server confirms it later.</summary>
+    public static bool IsRowChange(StepCommand command, bool isPostgres = true)
+    {
+        if (!isPostgres)
+            return MySqlRowScript.IsRowChange(command);
+        var statements = SqlScript.Parse(command, isPostgres: true, out _);
+        return statements.Any(ChangesRows) && statements.All(statement => ChangesRows(statement) || SqlRowScript.IsSettingOrQuery(statement.Text));
+    }
+
+    private static bool ChangesRows(SqlStatement statement)
+    {
+        var tokens = SqlTokenizer.Tokenize(statement.Text, SqlDialect.Postgres).Items;
+        var writesAfterWith = tokens[0].Matches("with")
+            && tokens.Zip(tokens.Skip(1)).Any(pair => pair.First.Text is "(" or ")" && IsWrite(pair.Second));
+        if (!IsWrite(tokens[0]) && !writesAfterWith)
+            return false;
+        return tokens.Count(IsParameter) == statement.Values.Length;
+    }
+
+    private static bool IsWrite(SqlToken token) => token is { Kind: SqlTokenKind.Word, Text: "insert" or "update" or "delete" or "merge" };
+
+    private static bool IsParameter(SqlToken token) => token.Kind == SqlTokenKind.Value && token.Text.StartsWith('$');
+}

@@ -1,0 +1,49 @@
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Previews;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Databases;
+
+/// <summary>Checks the syntax and privileges of SQL before the approval. Only <c>preview: auto</c> executes it.</summary>
+internal sealed class SqlInspector : IInspector
+{
+    private static readonly StepCommand CheckCommand = new() { Argv = [SqlScript.PrecheckCommand] };
+
+    /// <summary>Returns the numbered step that checks all SQL of a request with <c>"diff": true</c> before the first command, or null.</summary>
+    /// <param name="plan">The plan of <paramref name="commands"/> without that step.</param>
+    public static RunbookStep? CreateCheckStep(ImmutableArray<RunbookStep> commands, SessionPlan plan)
+    {
+        // A command for another target could create what the SQL needs.
+        if (commands.Select(step => step.Database).Distinct(StringComparer.Ordinal).ToList() is not [{ } database])
+            return null;
+
+        // A grant is approved only once, but the check would slow down every read that it covers.
+        if (plan.GrantScope is not null)
+            return null;
+
+        // One invalid query must not stop a batch of reads.
+        if (plan.Steps.Length > 1 && plan.Steps.All(step => step.IsProvenReadOnly))
+            return null;
+        if (plan.ListApprovedSteps().All(step => step.Preview is not null || SqlScript.IsCheck(step.Command)))
+            return null;
+        return new()
+        {
+            Name = "Check syntax and privileges",
+            StepId = SqlScript.PrecheckStepId,
+            Connector = PlannedDatabase.ConnectorName,
+            Database = database,
+            Command = CheckCommand,
+            Timeout = DatabaseStepFields.DefaultTimeout,
+        };
+    }
+
+    public PlannedStep? PlanInspection(PlannedStep step, InspectionScope scope)
+    {
+        if (SqlScript.IsCheck(step.Command) || !scope.CanRead(CheckCommand))
+            return null;
+        return step with { Inspection = new() { Command = CheckCommand, IsBinding = scope.EarlierChanges.All(KeepsSchema) } };
+    }
+
+    private static bool KeepsSchema(PlannedStep step) => step.Database?.IsPostgres == true && RowChangeDetector.IsRowChange(step.Command);
+}

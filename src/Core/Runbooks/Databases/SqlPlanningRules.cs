@@ -1,0 +1,42 @@
+using Cavra.Actors.Databases;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Planning;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Databases;
+
+/// <summary>The part of databases in the stages of planning.</summary>
+internal sealed class SqlPlanningRules : ITypedCommandRules, IStepDefaults, IChangePlanner
+{
+    public FormatLevelRequirement GetRequiredFormat(AdHocCommand command) => default;
+
+    public AdHocCommand Arrange(AdHocCommand request, CommandScope scope)
+    {
+        if (!request.ShouldShowDiff || !scope.Supports(FormatFeature.JoinedRowChanges))
+            return request;
+        return RowChangeJoiner.Join(request, scope.Inventory.Get<InventoryDatabase>());
+    }
+
+    public Runbook AddDefaults(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)
+    {
+        var completed = new SqlStepDefaults(request, inputs).Apply();
+        return RowChangeDefaults.Apply(request with { Runbook = completed }, inputs);
+    }
+
+    public RunbookStep AddInputTypes(RunbookStep step, PlanningContext context) =>
+        new SqlInputTypePlanner(context.Request, context.Inputs).AddInputTypes(step);
+
+    /// <summary>An undo that nobody asked for never blocks a command that could also have been submitted without one.</summary>
+    public PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context)
+    {
+        if (step.Rollback is not { IsAutomatic: true, IsOptional: true } || planned.Database is not { } database)
+            return planned;
+        if (!RowChangeDefaults.CanRunUnsaved(context.Request))
+            return planned;
+        planned = planned with { Database = database with { IsUndoOptional = true } };
+        if (database.IsPostgres || !step.Rollback.IsDefault || planned.Rollback is null)
+            return planned;
+        return planned with { Rollback = planned.Rollback with { IsOnlyOffered = true } };
+    }
+}

@@ -1,0 +1,35 @@
+using System.Collections.Frozen;
+using Cavra.Actors.CommandAnalysis.Spelling;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Databases;
+
+/// <summary>What follows for a run from a step's command being SQL. False for all other steps.</summary>
+internal static class SqlStepRules
+{
+    private static readonly FrozenSet<string> Verbs = WordSet.FromText("""
+        ALTER ANALYSE ANALYZE BEGIN CALL CHECK CHECKPOINT CLUSTER COMMENT COPY CREATE DELETE DO DROP EXPLAIN FLUSH GRANT INSERT KILL LOCK MERGE NOTIFY
+        OPTIMIZE PURGE REASSIGN REFRESH REINDEX RENAME REPAIR REPLACE RESET REVOKE SELECT SET START STOP TRUNCATE UPDATE VACUUM WITH
+        CHANGE CHECKSUM PREPARE SAVEPOINT SHOW USE
+        """);
+
+    public static bool IsSql(PlannedStep step) => step.Connector == PlannedDatabase.ConnectorName || step.Database is not null;
+
+    /// <summary>Returns whether an unchanged result means that the server rolled the command back, so that it counts as not run.</summary>
+    public static bool IsTransactional(PlannedStep step) => IsSql(step);
+
+    /// <summary>Returns whether the step may read settings that a step on hosts changes. The inventory does not say where they are.</summary>
+    public static bool MayBeConfiguredBy(PlannedStep step, PlannedStep change) => IsSql(step) && change.HostNames.Any();
+
+    /// <summary>Returns whether the SQL is evidently mistyped, so that nobody should be asked to approve it without a rollback.</summary>
+    public static bool IsMistyped(PlannedStep step)
+    {
+        if (!IsSql(step))
+            return false;
+        var sql = step.Command.Argv[0].TrimStart();
+        if (sql is ['-' or '/' or '#' or '(', ..])
+            return false;
+        return !Verbs.Contains(string.Concat(sql.TakeWhile(char.IsLetter)).ToUpperInvariant());
+    }
+}

@@ -1,0 +1,31 @@
+using Cavra.Actors.Hosts.TrailingReads;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Planning;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Hosts;
+
+/// <summary>The part of hosts in the stages of planning.</summary>
+internal sealed class HostStepPlanner : ITypedCommandRules, IChangePlanner, IPlanCompleter
+{
+    public FormatLevelRequirement GetRequiredFormat(AdHocCommand command)
+    {
+        var isAutomatic = command.Rollback is AutomaticRollback.Keyword or AutomaticRollback.OptionalKeyword;
+        return isAutomatic && command.Cluster is null ? HostChangeSteps.AutomaticFormat : default;
+    }
+
+    public AdHocCommand Arrange(AdHocCommand request, CommandScope scope) =>
+        scope.Supports(FormatFeature.FollowedLogs) ? FollowSplitter.Split(request) : request;
+
+    public PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context) =>
+        new HostChangePlanner(context).AddHostChange(planned, step);
+
+    public void CompletePlan(List<(PlannedStep Planned, RunbookStep Step)> steps, PlanningContext context)
+    {
+        GuardUnitPlanner.JoinGuards(context.Request, steps);
+        HostPreviewPlanner.CompletePreviews(steps);
+        SudoPasswordPlanner.AddPasswords(context.Request, steps);
+        LockoutGuardPlanner.DenyUnsupportedGuards(steps.Select(entry => entry.Planned), context);
+    }
+}

@@ -1,0 +1,102 @@
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Planning;
+using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
+
+namespace Cavra.Actors.Runbooks.Kubernetes;
+
+/// <summary>Kubernetes clusters, which steps reach through the worker's proxy. Start here to see how Cavra plans a step on one.</summary>
+internal sealed class ClusterKind : ITargetKind
+{
+    private const string RuleId = TargetChange.RulePrefix + "cluster-changed";
+
+    public string Name => TargetKindNames.Cluster;
+
+    public ImmutableArray<object> Rules { get; } =
+    [
+        new ClusterStepPlanner(), new ClusterPreviews(), new ClusterInspector(), new ClusterUndoRules(), new ClusterUndoRisks(),
+        new ClusterInterruptionRules(),
+    ];
+
+    public bool AppliesTo(RunbookStep step) => step.Cluster is not null;
+
+    public bool AppliesTo(PlannedStep step) => step.Cluster is not null;
+
+    /// <summary>The cluster's credential is leased like any other, but the worker keeps it out of the sandbox.</summary>
+    public PlannedStep Bind(PlannedStep planned, RunbookStep step, PlanningContext context)
+    {
+        if (planned.Omitted is not null || new StepClusterResolver(context).ResolveCluster(planned.Number, step) is not { } cluster)
+            return planned;
+        if (cluster.Credential is { } id)
+            planned = planned with { Credentials = planned.Credentials.Add(new(id, null, (int)StepCredential.MaxTtl.TotalSeconds)) };
+        planned = planned with { Cluster = cluster };
+        if (step.TypedOptions is null || !context.Request.Supports(FormatFeature.TypedKubernetesOptions))
+            return planned;
+        return MarkTyped(planned, context.Request);
+    }
+
+    public TargetAccess DescribeAccess(PlannedStep step)
+    {
+        var cluster = step.Cluster!;
+        return new()
+        {
+            Locks = step.EnforceReadOnly ? [] : TargetLockNames.ForCluster(cluster),
+            Logins = StepFieldSchemas.ToArrayOrEmpty(cluster.Credential),
+            Destinations = [new(cluster.ToStepTarget().DisplayName, cluster.NetworkSegment, IsIdentified: true)],
+            Capabilities = ListCapabilities(step, cluster),
+        };
+    }
+
+    public TargetFacts DescribeToPolicy(PlannedStep step)
+    {
+        var cluster = step.Cluster!;
+        return new(Name, cluster.ToStepTarget(), [("namespaces", cluster.Namespaces), ("write_namespaces", cluster.WriteNamespaces)]);
+    }
+
+    public TargetChange? FindChange(PlannedStep step, RecheckScope scope)
+    {
+        var cluster = step.Cluster!;
+        var change = scope.DescribeChange(FormatSubject(cluster), KubeClusterFieldDefinitions.Schema, cluster.Name, cluster);
+        return change is null ? null : new(RuleId, change);
+    }
+
+    public RelabeledTarget? FindNewLabels(PlannedStep step, TargetInventory inventory)
+    {
+        var cluster = step.Cluster!;
+        if (!inventory.Get<KubernetesCluster>().TryGetValue(cluster.Name, out var current) || current.Labels.SequenceEqual(cluster.Labels))
+            return null;
+        return new(FormatSubject(cluster), step with { Cluster = cluster with { Labels = current.Labels } });
+    }
+
+    public RunbookStep AddRollbackTarget(RunbookStep undo, PlannedStep step)
+    {
+        var cluster = step.Cluster!;
+        var isLimited = cluster.WriteNamespaces is [var only] && only == cluster.DefaultNamespace;
+        return undo with { Cluster = cluster.Name, Namespace = isLimited ? cluster.DefaultNamespace : null };
+    }
+
+    public IEnumerable<string> ListCredentialIds(IInventoryTarget target) =>
+        KubeClusterFieldDefinitions.Schema.ListCredentialIds((KubernetesCluster)target);
+
+    private static string FormatSubject(PlannedKubeCluster cluster) => $"the Kubernetes cluster {cluster.Name}";
+
+    private static IEnumerable<string> ListCapabilities(PlannedStep step, PlannedKubeCluster cluster)
+    {
+        if (cluster.Credential is null)
+            yield return KubernetesCluster.GetWorkerAccountCapability(cluster.Name);
+        if (step.Undo is { DeletesKept.IsDefault: false } || KubeStepFields.ListTypedValues(cluster).Any())
+            yield return PlannedKubeCluster.TypedCapability;
+    }
+
+    private static PlannedStep MarkTyped(PlannedStep step, PlanningRequest request)
+    {
+        var isPlain = step is { IsDryRun: false, Rollback: null, Terminal: null };
+        var readsPod = isPlain && !request.IsReadOnly && request.IsGrantablePodRead(step);
+        var deletesReplica = isPlain && request.CanDeleteReplicaAlone && KubeCommandText.FindDeletedPod(step.Command) is not null;
+        var cluster = step.Cluster! with { IsTyped = true, ReadsPod = readsPod, DeletesReplica = deletesReplica };
+        return step with { Cluster = cluster, IsProvenReadOnly = readsPod };
+    }
+}

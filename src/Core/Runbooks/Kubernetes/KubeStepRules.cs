@@ -1,0 +1,19 @@
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Kubernetes;
+
+/// <summary>What follows for a run from the worker's proxy, which stands between a step and its cluster. False for all other steps.</summary>
+internal static class KubeStepRules
+{
+    /// <summary>Returns whether the worker can restrict any command of the step to reading.</summary>
+    public static bool CanEnforceReads(PlannedStep step) => step.Cluster is not null;
+
+    /// <summary>Returns whether the worker needs the requester's name, to act as that person.</summary>
+    public static bool NeedsRequester(PlannedStep step) => step.Cluster is not null;
+
+    /// <summary>Returns whether a team can have access to only a part of the step's target, which is a namespace.</summary>
+    public static bool HasPartialAccess(PlannedStep step) => step.Cluster is not null;
+
+    /// <summary>Returns whether one approver is enough only if the step's inspection finds a spare replica of what it deletes.</summary>
+    public static bool NeedsSpareReplica(PlannedStep step) => step.Cluster?.DeletesReplica == true;
+}

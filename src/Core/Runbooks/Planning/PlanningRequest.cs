@@ -1,0 +1,90 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
+
+namespace Cavra.Actors.Runbooks.Planning;
+
+/// <summary>What a kind of target knows about the run that is being planned, and what it can ask the policy.</summary>
+public abstract record PlanningRequest
+{
+    public required Runbook Runbook { get; init; }
+
+    /// <summary>Whether the runbook version was stored before release 1.0.0.</summary>
+    public bool PredatesV1 { get; init; }
+
+    internal bool IsAdHoc => Runbook.RunbookId == AdHocCommand.RunbookId;
+
+    /// <inheritdoc cref="AdHocCommand.DeclinesDiff"/>
+    public bool DeclinesDiff { get; init; }
+
+    /// <inheritdoc cref="AdHocCommand.AsksWhenUnhealthy"/>
+    public bool AsksWhenUnhealthy { get; init; }
+
+    /// <summary>Whether a single approval covers every step that is known before the run starts.</summary>
+    public bool ApproveOnce { get; init; }
+
+    /// <summary>Whether to omit steps that are mutating or that prompt a user.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>See <see cref="PlanRequest.SkippedHosts"/>. Plans that have any must not be cached.</summary>
+    public ImmutableArray<string> SkippedHosts { get; init; }
+
+    /// <summary>The format level that every server and worker supports.</summary>
+    public int SharedFormatLevel { get; init; } = FormatLevel.Newest;
+
+    /// <summary>Whether steps without a rollback can get an automatic one.</summary>
+    public bool InfersRollbacks { get; init; }
+
+    /// <summary>The format level of the newest programs that hosts can preview and undo in this plan.</summary>
+    internal int ProgramLevel => Math.Clamp(SharedFormatLevel, FormatFeature.HostProbes, FormatLevel.Newest);
+
+    /// <summary>Whether a change can get an undo that is <see cref="RollbackAction.IsOnlyOffered"/>, because it could also run without one.</summary>
+    internal bool CanOfferUndo => IsAdHoc && Supports(FormatFeature.OfferedUndo) && AcceptsMissingRollback && !IsEmergency;
+
+    /// <summary>Whether to omit the previews of rows that would follow another change, because each would need a further approval.</summary>
+    public bool OmitsLateRowPreviews { get; init; }
+
+    /// <summary>How long automatic rollbacks keep their saved copies. Zero while a server of an earlier release may delete them.</summary>
+    public TimeSpan SavedCopyLifetime { get; init; } = PlannedUndo.DefaultLifetime;
+
+    public TargetInventory Inventory { get; init; } = TargetInventory.Empty;
+
+    internal abstract TargetEnvironment Environment { get; }
+
+    internal abstract bool IsRollbackMandatory { get; }
+
+    /// <summary>Whether an ad hoc change can be approved without a rollback, and without a reason for having none.</summary>
+    internal abstract bool AcceptsMissingRollback { get; }
+
+    /// <summary>Whether an organization's own rules can depend on whether a step is irreversible.</summary>
+    internal abstract bool HasRulesOnUndo { get; }
+
+    /// <summary>Whether an emergency replaces approvals, which it does only for changes that can be rolled back.</summary>
+    internal abstract bool IsEmergency { get; }
+
+    /// <summary>Whether the policy lets one person approve the deletion of a spare replica.</summary>
+    internal abstract bool CanDeleteReplicaAlone { get; }
+
+    internal abstract ImmutableArray<DeclaredTool> Tools { get; }
+
+    internal abstract IReadOnlySet<string> ShellBuiltins { get; }
+
+    /// <summary>Returns whether every server and worker knows the <see cref="FormatFeature"/>.</summary>
+    public bool Supports(int feature) => SharedFormatLevel >= feature;
+
+    /// <summary>Returns whether the credential has a value in the run's environment, as far as that is known here.</summary>
+    internal abstract bool HasCredential(string id);
+
+    /// <summary>Returns whether the step logs in as root, and the policy treats that as a privilege.</summary>
+    internal abstract bool ProtectsRootLogin(PlannedStep step);
+
+    internal abstract bool HasNoSideEffects(PlannedStep step);
+
+    /// <summary>Returns whether the step is a read inside a pod that the policy lets a grant cover.</summary>
+    internal abstract bool IsGrantablePodRead(PlannedStep step);
+
+    internal abstract IEnumerable<CommandAnalysisResult> AnalyzeCommandAndRollback(PlannedStep step);
+}

@@ -1,0 +1,36 @@
+using Cavra.Actors.Runbooks.Planning;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Previews;
+
+/// <summary>What an <see cref="IInspector"/> can ask about the run and the policy while it plans the inspection of one step.</summary>
+internal sealed record InspectionScope
+{
+    /// <summary>Whether the result only informs, and leaves the plan and its digests as they are.</summary>
+    public bool IsEstimate { get; init; }
+
+    public required PlanningRequest Request { get; init; }
+
+    /// <summary>The changes that run between the inspection and the step, on any target.</summary>
+    public required IEnumerable<PlannedStep> EarlierChanges { get; init; }
+
+    /// <summary>Returns whether the command, run as a read on the step's target, needs no approval.</summary>
+    public required Func<StepCommand, bool> CanRead { get; init; }
+
+    /// <summary>Returns whether an inspection may switch to these users on the hosts of a step.</summary>
+    public required Func<PlannedStep, List<string>, UserSwitch> CheckUserSwitch { get; init; }
+
+    public required Func<string, bool> IsCredentialFile { get; init; }
+
+    /// <inheritdoc cref="PlannedInspection.CredentialFiles"/>
+    public required ImmutableArray<string> CredentialFiles { get; init; }
+}
+
+internal enum UserSwitch
+{
+    Forbidden,
+    Allowed,
+
+    /// <summary>Only the requester's read grant allows it.</summary>
+    Granted,
+}

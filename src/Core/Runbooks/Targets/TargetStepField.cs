@@ -1,0 +1,46 @@
+using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Targets;
+
+namespace Cavra.Actors.Runbooks.Targets;
+
+/// <summary>Defines and validates the step field <c>target</c>, which all kinds without a field of their own share.</summary>
+internal static class TargetStepField
+{
+    public const string ChangeRuleId = TargetChange.RulePrefix + "target-changed";
+
+    private const string Name = TargetReference.Field;
+
+    private static readonly TextShape Shape = new(
+        "An inventory target that is no host, cluster or database, as KIND/NAME.", TargetReference.MaxLength);
+
+    public static StepField Definition { get; } = StepField.CreateStringField(Name, Shape, s => s.Target, (s, v) => s.Target = v) with
+    {
+        MinFormatLevel = FormatFeature.SharedTargetField,
+        EffectDescription = "the target",
+        GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Target?.ToReference().ToString()),
+        GetDigestValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Target?.ToStepTarget().Digest),
+        Capability = "shared-target-field",
+    };
+
+    public static IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)
+    {
+        if (step.Target is not null && FindProblem(step) is { } problem)
+            yield return (Name, problem);
+    }
+
+    private static string? FindProblem(RunbookStep step)
+    {
+        if (TargetReference.Parse(step.Target) is not { } target)
+            return "Write a target as KIND/NAME. To name hosts, use `hosts`. To name locks, use `targets`.";
+        if (target.Kind == TargetKindNames.Host)
+            return "Name a host with `hosts`.";
+        if (TargetKindNames.HasOwnField(target.Kind))
+            return $"Name a {target.Kind} with `{target.Kind}`.";
+        if (step is not { Hosts.IsEmpty: true, Cluster: null, Database: null, Ask: null, Connector: StepConnectorRegistry.Default })
+            return "A step with a target runs its command on the worker, so it cannot have hosts, a cluster, a database or another connector.";
+        return null;
+    }
+}
