@@ -22,6 +22,7 @@ internal static class ApiNextSteps
         ([HostsInvalid], "Choose hosts of this environment from GET /api/v1/hosts.", "Choose hosts of this environment with list_hosts."),
         ([KubeClusterInvalid], "Choose a cluster of this environment from GET /api/v1/kube-clusters.", "Choose a cluster with list_kube_clusters."),
         ([DatabaseInvalid, DatabaseForbidden], "See the databases and their groups at GET /api/v1/databases.", "See the databases and their groups with list_databases."),
+        ([TargetInvalid], "Name a target of this environment with 'hosts', 'cluster', 'database' or 'target'.", "Choose a target of this environment."),
         ([UnknownCredential, CredentialScope], "An admin can store the value with PUT /api/v1/credentials/{id}.", "Ask an admin to store the credential."),
         ([PolicyDenied], "An admin can read the rules with GET /api/v1/policy.", "Use another command, or ask an admin to change the policy."),
         ([ValidationModeNotAllowed], "Omit 'validation_mode'.", null),

@@ -7,6 +7,7 @@ using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Application.Teams;
 
@@ -45,6 +46,8 @@ public sealed class ProposedRunbookAuthorizer(IRegistryDirectory<InventoryHost> 
                        from host in HostSelector.SelectHosts(word, inventory, environment).Hosts
                        select host.Name;
         words.UnionWith(selected.ToList());
-        return [.. map.Targets.Where(target => words.Contains(target.Value.Name)).Select(target => target.Key)];
+        return [.. map.Targets.Values.Where(IsNamed).Select(target => target.Key)];
+
+        bool IsNamed(AccessTarget target) => words.Contains(target.Name) || words.Contains(new TargetReference(target.Kind, target.Name).ToString());
     }
 }

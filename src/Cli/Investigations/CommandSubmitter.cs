@@ -112,7 +112,7 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
     // A selector can match other hosts in each investigation's environment, but a name cannot.
     private static bool HasNamedTarget(CommandOfHandRequest request) => request.Hosts is { } hosts
         ? !hosts.Any(host => host.AsSpan().ContainsAny('=', '*'))
-        : (request.Cluster ?? request.Database) is not null;
+        : (request.Cluster ?? request.Database ?? request.Target) is not null;
 
     private CommandRequest AddInvestigation(CommandOfHandRequest request)
     {

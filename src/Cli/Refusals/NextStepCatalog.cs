@@ -36,6 +36,7 @@ internal static class NextStepCatalog
         ([HostsInvalid], r => [UseTargetEnvironment(r) ?? CorrectHost(r) ?? r.Suggest("To list the hosts", "host list")]),
         ([KubeClusterInvalid], r => [UseTargetEnvironment(r) ?? r.Suggest("To list the clusters", "kube list")]),
         ([DatabaseInvalid, DatabaseForbidden, DatabasesFull], r => [UseTargetEnvironment(r) ?? r.Suggest("To list the databases", "db list")]),
+        ([TargetInvalid], r => [UseTargetEnvironment(r) ?? r.Suggest("To see how steps name their targets", "runbook --help")]),
         ([NoResult], r => [ShowRun(r, "To see the run's steps")]),
         ([UnknownCredential, CredentialScope], r => [PutCredential(r)]),
         ([SecretInCommand], r => [r.FindOption("--secret-file") is null ? PutCredential(r) : r.SuggestLocal("To see the options", "sql", "--help")]),

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Refusals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks;
@@ -43,7 +44,7 @@ internal static class RunbookPolicySummaryPrinter
     private static bool HasProblem(PreviewSheet plan, ApiError code) => plan.Problems.Any(p => p.Code == code);
 
     private static bool LacksTargets(PreviewSheet plan) =>
-        HasProblem(plan, ApiError.HostsInvalid) || HasProblem(plan, ApiError.KubeClusterInvalid) || HasProblem(plan, ApiError.DatabaseInvalid);
+        TargetErrorCodes.All.Any(code => HasProblem(plan, code));
 
     /// <summary>
     /// Returns the previewed plan, or null if the request fails. The summary is optional, so a failure must not fail the command.

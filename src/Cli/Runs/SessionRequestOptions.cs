@@ -196,6 +196,7 @@ internal sealed class SessionRequestOptions
 
     private static bool DependsOnEnvironment(string? code) => ApiError.IsAnyOf(
         code ?? "", ApiError.EnvironmentNotAllowed, ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.DatabaseInvalid,
+        ApiError.TargetInvalid,
         ApiError.CredentialScope);
 
     private Request ReadRequest(ApiCommandContext call)

@@ -3,6 +3,7 @@ using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 using PreviewSheet = Cavra.Actors.Client.Models.PreviewSheet;
 using SessionView = Cavra.Actors.Client.Models.SessionView;
@@ -21,15 +22,14 @@ internal static class PlanComparer
     /// <summary>The refusals that the planner decides by itself. Others depend on the server's workers, credentials or users.</summary>
     private static readonly ApiError[] PlannerErrors =
     [
-        ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.PolicyDenied, ApiError.RollbackRequired, ApiError.ConditionInvalid,
-        ApiError.DatabaseInvalid,
+        ApiError.PolicyDenied, ApiError.RollbackRequired, ApiError.ConditionInvalid,
+        .. TargetErrorCodes.All,
         ApiError.ConditionTooCostly, ApiError.ValidationModeNotAllowed, ApiError.InputsInvalid,
     ];
 
     /// <summary>Returns whether the environment has none of the runbook's hosts or clusters, so that it cannot run there in any release.</summary>
     internal static bool LacksTargets(PreviewSheet preview) =>
-        preview.Problems.Any(problem => problem.Code == ApiError.HostsInvalid || problem.Code == ApiError.KubeClusterInvalid
-            || problem.Code == ApiError.DatabaseInvalid);
+        preview.Problems.Any(problem => TargetErrorCodes.All.Any(code => problem.Code == code));
 
     /// <param name="isOnlyStricter">Whether a more lenient result can only come from something that the server alone evaluates.</param>
     internal static IEnumerable<UpgradeFinding> CompareWithPreview(PreviewSheet preview, CompiledPlan compiled, bool isOnlyStricter)

@@ -59,8 +59,8 @@ internal sealed partial class SessionPlanner(
     IExternalPolicyEngine secondEvaluator,
     QuorumProblemRules? quorums = null)
 {
-    private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
-        ApiError.HostsInvalid, ApiError.KubeClusterInvalid, ApiError.DatabaseInvalid, ApiError.TargetInvalid];
+    private static readonly ImmutableArray<string> RegistryProblemCodes =
+        [ApiError.UnknownCredential, ApiError.CredentialScope, .. TargetErrorCodes.All];
 
     // Replace this cache instead of clearing it, so that an in-flight request cannot add a plan built from outdated hosts or credentials.
     private PlanCache _plans = new();

@@ -62,6 +62,19 @@ public sealed class FourthKindTests(VendorFixture fixture) : IClassFixture<Vendo
     }
 
     [Fact]
+    public async Task Draft_OfAnInvestigation_KeepsTheTarget_AndStaysWithItsTeam()
+    {
+        fixture.AddVendor("drafted");
+        var read = new { command = $"curl -fsS http://{fixture.Endpoint}/drafted", target = "vendor/drafted", ticket_id = "INC-7" };
+        var run = await Member.WaitForStateAsync(await StartAsync(read), "completed");
+
+        var draft = await Expect(Member.GetAsync($"/api/v1/investigations/{run.GetProperty("parent_id")}/draft"));
+
+        draft.Text.ShouldContain("# target: vendor/drafted");
+        draft["runbook_id"].ToString().ShouldStartWith("rb-pay-");
+    }
+
+    [Fact]
     public async Task Change_WhileAnotherRunHoldsTheTarget_Waits()
     {
         fixture.AddVendor("mail");

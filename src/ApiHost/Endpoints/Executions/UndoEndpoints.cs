@@ -34,6 +34,7 @@ internal sealed class UndoEndpoints(
     [
         ApiError.NothingToUndo, ApiError.TicketBusy, ApiError.TicketRequired, ApiError.PolicyDenied, ApiError.HostsInvalid,
         ApiError.QuorumUnsatisfiable, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress, ApiError.DatabaseInvalid,
+        ApiError.TargetInvalid,
     ];
 
     private static Refusal MissingTicket => FieldRefusalFactory.Create("ticket_id", $"is required without {RunsField}");

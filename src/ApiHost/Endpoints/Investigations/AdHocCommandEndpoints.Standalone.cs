@@ -39,7 +39,7 @@ internal sealed partial class AdHocCommandEndpoints
             ErrorCodes =
             [
                 ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand, ApiError.ClusterUpgrading, ApiError.HostsInvalid,
-                ApiError.EnvironmentProfileNotDerivable, ApiError.DatabaseForbidden, ApiError.DatabaseInvalid,
+                ApiError.EnvironmentProfileNotDerivable, ApiError.DatabaseForbidden, ApiError.DatabaseInvalid, ApiError.TargetInvalid,
             ],
         }).RequireAuthorization(AccessPolicies.Operator);
     }

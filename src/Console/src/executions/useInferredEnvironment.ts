@@ -8,7 +8,8 @@ import { toRequestFields } from './profiles'
 
 type PreviewRequest = BodyOf<'post', '/api/v1/executions/preview'>
 
-const misplacedCodes = [...targetKinds.map((kind) => kind.invalidTargetCode), 'credential_scope', 'environment_not_allowed']
+const targetCodes = [...targetKinds.map((kind) => kind.invalidTargetCode), 'target_invalid']
+const misplacedCodes = [...targetCodes, 'credential_scope', 'environment_not_allowed']
 
 export const isMisplaced = (plan: Preview): boolean =>
   plan.problems.some(({ code }) => misplacedCodes.includes(code))

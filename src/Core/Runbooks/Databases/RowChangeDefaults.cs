@@ -17,10 +17,10 @@ internal static class RowChangeDefaults
 
     public static Runbook Apply(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)
     {
+        var databases = request.Inventory.Get<InventoryDatabase>();
         if (!request.InfersRollbacks || request.IsReadOnly || !request.Runbook.Steps.Any(IsEligible))
             return request.Runbook;
         var steps = request.Runbook.Steps;
-        var databases = request.Inventory.Get<InventoryDatabase>();
         var lastPreviewed = request.OmitsLateRowPreviews ? steps.TakeWhile(step => !MayChangeDatabase(step)).Count() : steps.Length;
         return request.Runbook with { Steps = [.. steps.Select((step, i) => IsEligible(step) ? AddDefaults(step, i <= lastPreviewed) : step)] };
 
