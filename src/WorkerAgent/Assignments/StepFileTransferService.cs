@@ -7,7 +7,7 @@ using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Folders;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Undo;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;

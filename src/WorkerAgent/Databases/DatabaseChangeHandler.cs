@@ -2,13 +2,13 @@ using System.Data.Common;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Databases.Checks;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Journal;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 

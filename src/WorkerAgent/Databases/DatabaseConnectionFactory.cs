@@ -5,9 +5,9 @@ using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using MySqlConnector;
 using Npgsql;
 

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 

@@ -3,10 +3,10 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Databases;
 

@@ -1,6 +1,6 @@
 using System.Data.Common;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Databases.Connector;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Databases;
 

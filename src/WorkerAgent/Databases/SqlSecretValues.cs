@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Databases;
 

@@ -1,8 +1,8 @@
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Probes;
 

@@ -3,12 +3,13 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;
 using Cavra.Actors.WorkerAgent.Hosts.Connections;
 using Cavra.Actors.WorkerAgent.Kubernetes;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
+using Cavra.Actors.WorkerAgent.Undo;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 

@@ -1,6 +1,6 @@
 using System.Text.Unicode;
 using Cavra.Actors.Hosts.Diffs;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Changes;
 
 namespace Cavra.Actors.WorkerAgent.Hosts;
 

@@ -1,9 +1,9 @@
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Hosts;
 

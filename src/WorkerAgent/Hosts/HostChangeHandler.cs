@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Hosts.Commands;
@@ -8,7 +9,6 @@ using Cavra.Actors.WorkerAgent.Hosts.Health;
 using Cavra.Actors.WorkerAgent.Hosts.Inspections;
 using Cavra.Actors.WorkerAgent.Hosts.Preview;
 using Cavra.Actors.WorkerAgent.Hosts.Probes;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Hosts;

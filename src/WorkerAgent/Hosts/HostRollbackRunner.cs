@@ -5,11 +5,12 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.Hosts.Guards;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Undo;
 
 namespace Cavra.Actors.WorkerAgent.Hosts;
 

@@ -4,9 +4,9 @@ using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Hosts;

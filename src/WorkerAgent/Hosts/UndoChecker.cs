@@ -2,8 +2,8 @@ using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Hosts;
 

@@ -2,6 +2,7 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
@@ -9,9 +10,9 @@ using Cavra.Actors.WorkerAgent.Kubernetes.Pods;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
+using Cavra.Actors.WorkerAgent.Undo;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes;
 

@@ -3,10 +3,10 @@ using System.Security.Cryptography;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Secrets;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes;
 

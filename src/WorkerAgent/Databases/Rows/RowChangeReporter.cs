@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 

@@ -1,6 +1,7 @@
 using System.Data.Common;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Undo;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 

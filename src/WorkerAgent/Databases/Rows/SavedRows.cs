@@ -1,6 +1,6 @@
 using System.IO.Compression;
 using System.Text.Json.Serialization;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Undo;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 

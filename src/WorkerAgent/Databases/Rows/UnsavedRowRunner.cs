@@ -1,9 +1,9 @@
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Databases.Checks;
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using MySqlConnector;
 using Npgsql;
 

@@ -1,6 +1,6 @@
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Copying;
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Undo;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Copying;
 

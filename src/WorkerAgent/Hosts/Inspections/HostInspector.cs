@@ -4,12 +4,12 @@ using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Hosts.Compose;
 using Cavra.Actors.WorkerAgent.Hosts.Preview;
 using Cavra.Actors.WorkerAgent.Hosts.Probes;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Inspections;
 

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Probes;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Changes;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Probes;
 

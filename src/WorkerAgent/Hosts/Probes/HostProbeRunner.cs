@@ -2,12 +2,12 @@ using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Probes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Hosts.Compose;
 using Cavra.Actors.WorkerAgent.Hosts.Preview;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Probes;
 

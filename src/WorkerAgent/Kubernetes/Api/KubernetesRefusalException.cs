@@ -1,4 +1,4 @@
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Changes;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Api;
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -6,7 +7,7 @@ using Cavra.Actors.WorkerAgent.Journal;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Undo;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 

@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Undo;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Dependents;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Undo;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 

@@ -1,9 +1,10 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Undo;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 

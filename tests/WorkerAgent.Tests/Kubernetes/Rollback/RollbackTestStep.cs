@@ -4,7 +4,7 @@ using Cavra.Actors.Testing.Kubernetes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Undo;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Kubernetes.Rollback;
 

@@ -1,6 +1,7 @@
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Undo;
 
 /// <summary>
 /// Undoes the saved changes of one step, newest first. An object that cannot be restored does not stop the others. Each undone change is

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Changes;
+
+namespace Cavra.Actors.WorkerAgent.Undo;
 
 /// <summary>The result of undoing the changes to one object.</summary>
 /// <param name="Summary">One line that names the object and says what happened to it.</param>

@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Undo;
 
 /// <summary>
 /// Keeps one step's changes on the Cavra server, so that they survive this worker. Every method retries while the server is unavailable,

@@ -1,13 +1,13 @@
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 using Cavra.Actors.WorkerAgent.Tests.Execution;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
-namespace Cavra.Actors.WorkerAgent.Tests.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Tests.Changes;
 
 /// <summary>Tests every stage of a reversible change in a real sandbox, with a kind of change other than Kubernetes.</summary>
 public sealed class ChangeRunnerTests : IClassFixture<SandboxFixture>

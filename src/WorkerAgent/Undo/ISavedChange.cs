@@ -1,4 +1,4 @@
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Undo;
 
 /// <summary>The record of one change to one object, with all that another worker needs to undo it. The server stores it encrypted.</summary>
 internal interface ISavedChange

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Undo;
 
 /// <summary>Names the conflicts of one rollback, so that an operator can accept exactly those.</summary>
 internal static class RestoreConflicts

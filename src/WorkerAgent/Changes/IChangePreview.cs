@@ -1,4 +1,4 @@
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Changes;
 
 /// <summary>The changes that an automatic preview found. Its handler receives it again if it matches the approval.</summary>
 internal interface IChangePreview

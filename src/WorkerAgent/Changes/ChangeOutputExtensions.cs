@@ -2,7 +2,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Changes;
 
 /// <summary>Writes text that the worker produced as if a command had printed it.</summary>
 internal static class ChangeOutputExtensions

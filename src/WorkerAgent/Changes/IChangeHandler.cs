@@ -2,7 +2,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Changes;
 
 /// <summary>
 /// Inspects, previews, applies and restores one kind of reversible change (ADR 37). <see cref="ChangeRunner"/> decides which of them to call.

@@ -1,10 +1,11 @@
 using Cavra.Actors.Hosts.Diffs;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Execution.Folders;
-using Cavra.Actors.WorkerAgent.ReversibleChanges;
+using Cavra.Actors.WorkerAgent.Undo;
 
-namespace Cavra.Actors.WorkerAgent.Tests.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Tests.Changes;
 
 /// <summary>A kind of change that shares nothing with Kubernetes: edits to one file in the work folder.</summary>
 internal sealed class WorkFileChangeHandler(StepCommandRunner commands, int? ownerId) : IChangeHandler

@@ -5,7 +5,7 @@ using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.Hosts.Inspections;
 
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Changes;
 
 /// <summary>
 /// Takes one step through the stages of a change: repeats its preview, compares that with the approval, and then applies the change. For

@@ -4,7 +4,7 @@ using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Journal;
 
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Undo;
 
 /// <summary>Runs a step's <c>rollback: auto</c> in place of a command, on this or any other worker, and reports the ID of any conflict.</summary>
 internal static class AutomaticRollbackRunner

@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Databases;
 using Cavra.Actors.WorkerAgent.Execution;
 
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Changes;
 
 /// <summary>
 /// Compares a step's preview, repeated immediately before the step, with the one that was approved. If they differ, the step does not

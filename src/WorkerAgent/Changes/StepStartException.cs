@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Changes;
 
 /// <summary>Thrown when a step cannot use its target. Nothing has run.</summary>
 internal sealed class StepStartException(StepReason reason, string message) : Exception(message)

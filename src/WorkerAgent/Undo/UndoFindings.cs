@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Undo;
 
 /// <summary>What the preview of an undo reports to the server.</summary>
 internal static class UndoFindings

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.WorkerAgent.ReversibleChanges;
+namespace Cavra.Actors.WorkerAgent.Changes;
 
 /// <summary>One change in a preview.</summary>
 /// <param name="Path">Identifies the object, and orders the report.</param>
