@@ -71,7 +71,7 @@ public sealed class FourthKindTests(VendorFixture fixture) : IClassFixture<Vendo
         var draft = await Expect(Member.GetAsync($"/api/v1/investigations/{run.GetProperty("parent_id")}/draft"));
 
         draft.Text.ShouldContain("# target: vendor/drafted");
-        draft["runbook_id"].ToString().ShouldStartWith("rb-pay-");
+        draft.Text.ShouldContain("id: rb-pay-");
     }
 
     [Fact]

@@ -23,7 +23,8 @@ export interface TargetedStep {
 
 /** The fields in which a typed command names its target. */
 export interface CommandTargetFields {
-  target?: TargetReference
+  /** `KIND/NAME`, for a kind without a field of its own. */
+  target?: string
   hosts?: string[]
   cluster?: string
   database?: string

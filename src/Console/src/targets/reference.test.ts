@@ -20,7 +20,7 @@ describe('a target', () => {
     [{ hosts: [{ host: 'web-1' }] }, { hosts: ['web-1'] }],
     [{ hosts: [], fields: [{ name: 'cluster', value: 'prod-eu' }] }, { cluster: 'prod-eu' }],
     [{ fields: [{ name: 'database', value: 'shop' }] }, { database: 'shop' }],
-    [{ hosts: [], target: queue }, { target: queue }],
+    [{ hosts: [], target: queue }, { target: 'queue/orders' }],
   ])('goes from the step %j through the command box to the request %j', (step, fields) => {
     const text = formatTarget(findTarget(step)!)
     expect(toCommandFields(parseTarget(text))).toEqual(fields)
@@ -58,6 +58,6 @@ describe('a target of an unknown kind', () => {
     const steps = [{ step_number: 1, command: 'purge', target: queue }]
     const run = { runbook_id: 'command', recap: { outcome: 'rejected' }, ticket_id: 'OPS-1', steps } as unknown as Session
     const { target = '', command = '' } = findEditableRequest(run)?.form ?? {}
-    expect(toRequest([{ target, command, rollback: '', no_rollback: '' }], {})).toEqual({ target: queue, command: 'purge' })
+    expect(toRequest([{ target, command, rollback: '', no_rollback: '' }], {})).toEqual({ target: 'queue/orders', command: 'purge' })
   })
 })

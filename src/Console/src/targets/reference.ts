@@ -14,7 +14,7 @@ export function findTarget(step: TargetedStep): TargetReference | undefined {
 /** Returns the fields that send a typed command to the target. */
 export function toCommandFields(target: TargetReference): CommandTargetFields {
   const kind = findKind(target.kind)
-  if (!kind) return { target }
+  if (!kind) return { target: `${target.kind}/${target.name}` }
   return kind.toCommandFields(target.name)
 }
 
