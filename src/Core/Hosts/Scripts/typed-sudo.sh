@@ -24,8 +24,9 @@ cavra_answer_requests() {
   done <>"$cavra_pipes/requests"
 }
 
+# A process that has only just started can miss any other signal, and would then keep the password.
 cavra_stop_answering() {
-  kill "$cavra_server"
+  kill -9 "$cavra_server"
   rm -rf "$cavra_pipes"
 } </dev/null >/dev/null 2>&1
 
