@@ -29,6 +29,7 @@ public sealed class TypedSudoScriptTests
         var start = new ProcessStartInfo(TestPrograms.Require(shell), ["-c", EmptyCommand, "-", script, folder.FullName])
         {
             RedirectStandardOutput = true,
+            UseShellExecute = false,
         };
         try
         {
