@@ -15,7 +15,7 @@ public sealed class StepTarget(string kind, string name, ImmutableSortedDictiona
 
     public ImmutableSortedDictionary<string, string>? Labels => labels;
 
-    /// <summary>Identifies the system behind the name, and how the step logs in to it. Grants store it, so it must never change.</summary>
+    /// <summary>A hash of the target's address, logins and settings in the plan. Grants store it, so it must never change.</summary>
     public string Digest => field ??= ComputeDigest();
 
     /// <summary>The target's name in access scopes and in the search index.</summary>

@@ -71,7 +71,7 @@ public sealed record PolicyQuestion
     /// <summary>The database that receives the command's SQL, or null.</summary>
     public PlannedDatabase? Database { get; init; }
 
-    /// <summary>What an external engine is told about the step's target. Null for hosts, which <see cref="Targets"/> names.</summary>
+    /// <summary>The step's target in the input of an external engine. Null for hosts, which <see cref="Targets"/> names.</summary>
     public TargetFacts? Target { get; init; }
 
     /// <summary>Whether the worker restricts the step to reading.</summary>

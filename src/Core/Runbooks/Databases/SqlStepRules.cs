@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
-/// <summary>What follows for a run from a step's command being SQL. False for all other steps.</summary>
+/// <summary>Rules for steps whose command is SQL. Each returns false for any other step.</summary>
 internal static class SqlStepRules
 {
     private static readonly FrozenSet<string> Verbs = WordSet.FromText("""

@@ -2,7 +2,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Kubernetes;
 
-/// <summary>What follows for a run from the worker's proxy, which stands between a step and its cluster. False for all other steps.</summary>
+/// <summary>Rules for steps that reach a cluster through the worker's proxy. Each returns false for any other step.</summary>
 internal static class KubeStepRules
 {
     /// <summary>Returns whether the worker can restrict any command of the step to reading.</summary>

@@ -2,10 +2,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Targets;
 
-/// <summary>Optionally says what goes on at a target after a step's worker is lost. Without these rules, anything might.</summary>
+/// <summary>Optional rules for a step whose worker is lost. Without them, Cavra assumes that its work can continue at the target.</summary>
 internal interface IInterruptionRules
 {
-    /// <summary>Returns whether the step's work can go on at its target after its processes on the worker have ended.</summary>
+    /// <summary>Returns whether the step's work can continue at its target after its processes on the worker have ended.</summary>
     bool OutlivesWorker(PlannedStep step);
 
     /// <summary>Returns the precondition for rolling back an interrupted step.</summary>

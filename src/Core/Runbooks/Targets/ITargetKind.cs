@@ -27,7 +27,7 @@ internal interface ITargetKind
     /// <summary>Describes how a worker reaches the step's target, and what the step locks there.</summary>
     TargetAccess DescribeAccess(PlannedStep step);
 
-    /// <summary>Returns what an external policy engine is told about the step's target, or null.</summary>
+    /// <summary>Describes the step's target for an external policy engine, or returns null.</summary>
     TargetFacts? DescribeToPolicy(PlannedStep step);
 
     /// <summary>Returns the first change to the inventory that stops the step, or null.</summary>
