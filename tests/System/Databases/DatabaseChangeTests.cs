@@ -59,7 +59,7 @@ public sealed class DatabaseChangeTests(DatabaseInstallationFixture fixture)
         await fixture.AddDatabaseAsync("flaky", $"postgresql://127.0.0.1:{proxy.Port}/shop", "dev");
         // The query of a held cursor runs during COMMIT.
         var run = await fixture.StartChangeAsync("flaky", "- {name: Change, sql: DECLARE slow CURSOR WITH HOLD FOR SELECT pg_sleep(280)}");
-        await fixture.WaitForSessionsAsync(1, "query = 'COMMIT'");
+        await fixture.WaitForSessionsAsync(1, "query = 'COMMIT' AND wait_event = 'PgSleep'");
 
         proxy.DropConnections();
 
