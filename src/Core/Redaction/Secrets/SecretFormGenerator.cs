@@ -184,10 +184,14 @@ internal sealed class SecretFormGenerator(SecretFormGenerator.SecretFormHandler 
         }
     }
 
-    /// <summary>A percent sign near a secret's end can form an escape with the text that follows, so decoding would not find the secret.</summary>
+    /// <summary>
+    /// Emits the secrets that decoding would not find. A percent sign near the end can form an escape with the text that follows, and a short
+    /// secret with an escape of its own can decode to less than the shortest form.
+    /// </summary>
     private void EmitPercentEncodedForms(ReadOnlySpan<byte> value)
     {
-        if (value is not ([.., (byte)'%'] or [.., (byte)'%', _]))
+        var mayShrinkTooFar = value.Length - (2 * value.Count((byte)'%')) < MinFormLength;
+        if (!mayShrinkTooFar && value is not ([.., (byte)'%'] or [.., (byte)'%', _]))
             return;
         foreach (var isUpper in (ReadOnlySpan<bool>)[true, false])
         {
