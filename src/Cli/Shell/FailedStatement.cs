@@ -42,6 +42,17 @@ internal sealed record FailedStatement(List<QueuedChange> Pending, QueuedChange 
         int Count(IEnumerable<StepView> steps) => steps.Sum(step => SqlScript.Parse(new() { Argv = [step.Command.Text] }, isPostgres, out _).Length);
     }
 
+    /// <summary>Returns the statement that has stopped a shared connection after some of its changes were committed, or null.</summary>
+    internal static async Task<string?> FindPartialAsync(ApiCommandContext call, SessionView run, List<QueuedChange> entries)
+    {
+        if (!QueuedSql.ShareConnection(entries) || run.Steps is not [{ Outcome: "failed", IsUnchanged: false } failed])
+            return null;
+
+        var sent = QueuedSql.ListSent(entries).ToList();
+        var number = await ReadNumberAsync(call, run, failed);
+        return number > 0 && number < sent.Count ? sent[number - 1].Text : null;
+    }
+
     /// <summary>Removes what the database's own client would have given up, and returns the entries that remain.</summary>
     internal List<QueuedChange> Skip()
     {

@@ -34,6 +34,14 @@ internal abstract class PromptComparison(RunningInstallation installation, Retry
             var driver = new PromptDriver(terminal, client);
             var error = await Record.ExceptionAsync(() => driver.WorkAsync(lines, isPasted: seed % 2 == 0));
             var actual = await ReadAndResetAsync();
+            // A shared connection cannot go on after an error. The prompt says where it ended, as if the user had left the client there.
+            if (terminal.Screen.Split("connection ended at: ") is [_, var ending])
+            {
+                var last = Array.FindIndex(lines, line => line.Contains(ending.Split('\n')[0].Trim(), StringComparison.Ordinal));
+                await RunRealToolAsync(lines[..(last + 1)]);
+                expected = await ReadAndResetAsync();
+            }
+
             if (actual == expected && error is null)
                 continue;
             var isRefused = actual == initial && error is null && (driver.IsRefused || driver.Requests == 0);
