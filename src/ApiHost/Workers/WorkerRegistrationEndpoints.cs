@@ -88,7 +88,8 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
         {
             WorkerId = "",
             Capabilities = [.. body.ReadNameList("capabilities",
-                "The features that the worker supports, such as 'shell'. Runbooks can require them", MaxItems, MaxNameLength, required: true) ?? []],
+                "The features that the worker supports, such as 'shell'. Runbooks can require them",
+                WorkerRequestValidator.MaxCapabilities, MaxNameLength, required: true) ?? []],
             NetworkSegment = body.ReadName("network_segment", "The name of the network segment that the worker is in", MaxNameLength, required: true) ?? "",
             Environments = [.. body.ReadEnumList<TargetEnvironment>(
                 "environments", "The environments in which the worker can execute runs", 3, MaxNameLength, "each item", required: true)],

@@ -14,7 +14,11 @@ namespace Cavra.Actors.Application.Workers;
 /// </summary>
 public static class WorkerRequestValidator
 {
-    /// <summary>The maximum number of capabilities, sandbox profiles, labels or lease updates in one request.</summary>
+    /// <summary>About 60 are built in. Release 1.2.0 accepts only 64, so gate a new feature with a format level instead of adding one.</summary>
+    public const int MaxCapabilities = 256;
+
+    /// <summary>The maximum number of sandbox profiles, labels or lease updates in one request.</summary>
+
     public const int MaxItems = 64;
 
     /// <summary>The maximum length of a name in a registration or heartbeat.</summary>
@@ -38,8 +42,9 @@ public static class WorkerRequestValidator
     public static string? FindInvalidField(AgentRegistration? request) => request switch
     {
         null => "the worker's registration data is missing",
-        _ when !AreValidNames(request.Capabilities) => $"capabilities must be a list of at most {MaxItems} names, each with {NameRule}",
-        _ when !AreValidNames(request.Sandbox) => $"sandbox must be a list of at most {MaxItems} names, each with {NameRule}",
+        _ when !AreValidNames(request.Capabilities, MaxCapabilities) =>
+            $"capabilities must be a list of at most {MaxCapabilities} names, each with {NameRule}",
+        _ when !AreValidNames(request.Sandbox, MaxItems) => $"sandbox must be a list of at most {MaxItems} names, each with {NameRule}",
         _ when !IsValidName(request.NetworkSegment, MaxNameLength) => $"network_segment must be {NameRule}",
         _ when request.Version is not null && !IsValidName(request.Version, MaxNameLength) => $"version must be {NameRule}",
         _ when request.Environments.IsDefaultOrEmpty || request.Environments.Length > 3 || !request.Environments.All(Enum.IsDefined) =>
@@ -119,8 +124,8 @@ public static class WorkerRequestValidator
         && IsValidName(login.Host, InventoryHost.MaxNameLength) && IsValidName(login.HostDigest, MaxNameLength)
         && login.SharingTokens.All(token => IsValidName(token, SharedLoginReport.MaxTokenLength));
 
-    private static bool AreValidNames(ImmutableArray<string> names) =>
-        !names.IsDefault && names.Length <= MaxItems && names.All(n => IsValidName(n, MaxNameLength));
+    private static bool AreValidNames(ImmutableArray<string> names, int maxCount) =>
+        !names.IsDefault && names.Length <= maxCount && names.All(n => IsValidName(n, MaxNameLength));
 
     private static bool IsValidName(string? text, int maxLength) => text is { Length: > 0 } && IsValidText(text, maxLength) && text == text.Trim();
 

@@ -28,7 +28,7 @@ public sealed class WorkerPortEndpointsTests(ApiFixture fixture)
                 $"{BasePath}/register",
                 new
                 {
-                    capabilities = new[] { "shell", "more" },
+                    capabilities = Enumerable.Range(1, 100).Select(number => $"feature-{number}"),
                     network_segment = "dmz",
                     environments = new[] { "dev" },
                     worker_id = "reg-1",
