@@ -6,14 +6,14 @@ using Cavra.Actors.Testing.Kubernetes;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// The <c>kube-preview</c> scenario: times a typed <c>kubectl apply</c> that changes 100 objects, from its request until it asks for approval.
+/// The <c>kube-preview</c> scenario: times a typed <c>kubectl apply</c> that changes 500 objects, from its request until it asks for approval.
 /// The baseline is <c>kubectl diff</c>.
 /// </summary>
 internal sealed class KubernetesPreviewScenario : IScenario
 {
-    private const int ObjectCount = 100;
-    private const int Iterations = 3;
-    private const double MaxRatio = 2;
+    private const int ObjectCount = 500;
+    private const int Iterations = 1;
+    private const double MaxRatio = 1.2;
 
     public string Name => "kube-preview";
 
@@ -24,13 +24,16 @@ internal sealed class KubernetesPreviewScenario : IScenario
         var name = await cluster.CreateNamespaceAsync();
         await cluster.RunKubectlAsync(["apply", "-n", name, "-f", "-"], CreateManifest("old"));
         var manifest = CreateManifest("new");
-        var request = new { command = $"kubectl apply -n {name} -f - <<'EOF'\n{manifest}EOF", cluster = "bench", ticket_id = "APPLY-1" };
+        // The manifest itself is too long for a command.
+        var command = $"seq {ObjectCount} | sed 's/.*/{FormatObject("&", "new").Replace("\n", "\\n", StringComparison.Ordinal)}/' "
+            + $"| kubectl apply -n {name} -f -";
+        var request = new { command, cluster = "bench", ticket_id = "APPLY-1" };
         using var client = installation.CreateClient();
         var preview = new LatencySamples();
         var direct = new LatencySamples();
         for (var round = 0; round < Iterations; round++)
         {
-            preview.Add([await PreviewTimer.MeasureAsync(client, request, count: null, cancellationToken, $"configmaps/map-{ObjectCount}")]);
+            preview.Add([await PreviewTimer.MeasureAsync(client, request, count: null, cancellationToken, $"{ObjectCount} to update")]);
             var clock = Stopwatch.StartNew();
             var diff = await KubernetesPrograms.RunAsync("kubectl", cluster.AdminKubeconfigFile, ["diff", "-n", name, "-f", "-"], manifest);
             direct.Add([diff.ExitCode == 1 ? clock.Elapsed.TotalMilliseconds : throw new InvalidOperationException("no diff: " + diff.Error)]);
@@ -41,6 +44,9 @@ internal sealed class KubernetesPreviewScenario : IScenario
         context.AddMeasurement(Name, "previewing them, against that", ratio, "x", $"<= {MaxRatio}", ratio <= MaxRatio);
     }
 
-    private static string CreateManifest(string value) => string.Concat(Enumerable.Range(1, ObjectCount)
-        .Select(number => $"---\napiVersion: v1\nkind: ConfigMap\nmetadata: {{name: map-{number}}}\ndata: {{mode: {value}}}\n"));
+    private static string CreateManifest(string value) =>
+        string.Concat(Enumerable.Range(1, ObjectCount).Select(number => FormatObject(number.ToString(CultureInfo.InvariantCulture), value)));
+
+    private static string FormatObject(string number, string value) =>
+        $"---\napiVersion: v1\nkind: ConfigMap\nmetadata: {{name: map-{number}}}\ndata: {{mode: {value}}}\n";
 }

@@ -54,6 +54,9 @@ public sealed class FileCopyService(ICopyChunkStore store, SealedValueService va
     public async Task<byte[]?> FindLocalFilesAsync(Actor actor, Actors.Kubernetes.LocalFiles files, CancellationToken cancellationToken) =>
         (await _chunks.LoadAsync(GetUploadId(actor.Tenant, actor.Subject, files.Id), 1, cancellationToken)).Item;
 
+    /// <summary>Returns the step that downloads a file. A run has at most one.</summary>
+    public static StepView? FindDownload(SessionView run) => run.Steps.FirstOrDefault(step => step is { Copy.Upload: null });
+
     /// <summary>Returns a chunk of a run's download to its requester. Every request for content is audited.</summary>
     public async Task<EditResult<byte[]>> ReadDownloadAsync(ChangeAuthor reader, SessionView run, int number, CancellationToken cancellationToken)
     {
@@ -97,14 +100,13 @@ public sealed class FileCopyService(ICopyChunkStore store, SealedValueService va
 
     private static Refusal? CheckDownload(Actor actor, SessionView run)
     {
-        if (run is not { State: SessionState.Completed, Steps: [{ Copy.Upload: null, State: StepState.Succeeded }] })
+        if (FindDownload(run) is not { State: StepState.Succeeded })
             return Refusal.Create(ApiError.NoSuchFile, "This run is not a completed download.");
         return actor.Subject == run.RequestedBy ? null : Refusal.Create(ApiError.Forbidden, "Only the requester can fetch a download.");
     }
 
     private static StoredCopyId GetUploadId(TenantId tenant, string owner, string id) => new(tenant, owner, $"upload-{id}");
 
-    // A download is its run's only step.
     private static StoredCopyId GetDownloadId(SessionView run) =>
-        new(run.TenantId, run.RequestedBy, FormattableString.Invariant($"download-{run.SessionId}-{run.Steps[0].Attempt}"));
+        new(run.TenantId, run.RequestedBy, FormattableString.Invariant($"download-{run.SessionId}-{FindDownload(run)!.Attempt}"));
 }

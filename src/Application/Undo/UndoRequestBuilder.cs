@@ -67,7 +67,7 @@ public sealed class UndoRequestBuilder(
         var titles = changes.DistinctBy(change => change.Run.Id).Select(change => change.Run.Plan.Title).Reverse();
         var parts = outline.BuildParts(finder.HasUnappliedRestore(changes));
         if (format.Supports(FormatFeature.RevivedUndo))
-            parts = [.. parts.Select(part => revivals.AddEarlierUndo(part, changes))];
+            parts = [.. parts.Select(part => revivals.AddEarlierUndo(part, changes, format.Supports(FormatFeature.SharedUndoObjects)))];
         var undo = new UndoableChanges(string.Join('\n', titles), parts, [])
         {
             Runbook = new(newest.Plan.RunbookId, newest.Plan.RunbookVersion, Owner: null),

@@ -7,7 +7,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Copying;
 
-/// <summary>Downloads a file from a host.</summary>
+/// <summary>Downloads a file from a host or a cluster.</summary>
 internal sealed class FileDownloader(ApiCommandContext call)
 {
     /// <summary>Requests the file, waits for the approval and saves it. Returns the exit code.</summary>
@@ -18,13 +18,17 @@ internal sealed class FileDownloader(ApiCommandContext call)
         var request = remote.CreateRequest();
         request.Reason = remote.Reason;
         request.Set("download", ApiValue.FromProperties([new("path", path)]));
-        await remote.CheckAsync(call, request);
+        await RemoteFile.CheckAsync(call, request, remote.CreateSubmitter());
         foreach (var status in await inspector.InspectAsync(path))
             CheckReadable(remote, status);
         var destination = CreateDestination(localPath, path);
-        var run = await remote.StartAsync(call, request);
+        return await WatchAndFetchAsync(await remote.StartAsync(call, request), destination.FullPath);
+    }
+
+    internal async Task<int> WatchAndFetchAsync(Client.Models.SessionView run, string localPath)
+    {
         var exitCode = await DoCommand.WatchCommandAsync(call, run, null);
-        return exitCode == ExitCodes.Ok ? await FetchAsync(run.SessionId, destination.FullPath) : exitCode;
+        return exitCode == ExitCodes.Ok ? await FetchAsync(run.SessionId, localPath) : exitCode;
     }
 
     /// <summary>Saves the file that a completed run has downloaded.</summary>

@@ -10,8 +10,6 @@ namespace Cavra.Actors.Cli.Copying;
 /// <summary>Uploads local files to hosts.</summary>
 internal sealed class FileUploader(ApiCommandContext call, RemoteFile remote)
 {
-    private const int PermissionBits = 0b111_111_111;
-
     /// <summary>Whether other commands run first, which may create the directory or change its permissions.</summary>
     internal bool IsQueued { get; init; }
 
@@ -24,7 +22,7 @@ internal sealed class FileUploader(ApiCommandContext call, RemoteFile remote)
     internal async Task<int> UploadAsync(params string[] localPaths)
     {
         foreach (var path in localPaths)
-            await Open(path).DisposeAsync();
+            await UploadSource.Open(call, path).DisposeAsync();
         var uploads = new List<PreparedUpload>();
         foreach (var path in localPaths)
             uploads.Add(await PrepareAsync(path));
@@ -42,78 +40,18 @@ internal sealed class FileUploader(ApiCommandContext call, RemoteFile remote)
     /// <summary>Checks the file, its destination and the policy, and then stores the content on the server.</summary>
     internal async Task<PreparedUpload> PrepareAsync(string localPath)
     {
-        await using var source = Open(localPath);
+        await using var source = UploadSource.Open(call, localPath);
         var name = Path.GetFileName(source.Name);
         var (path, undoProblem) = await new UploadDestinationFinder(call, remote, IsQueued).FindAsync(name);
-        var id = RandomNumberGenerator.GetHexString(Sessions.UploadedFile.IdLength, lowercase: true);
-        var size = source.Length;
-        var fields = new Dictionary<string, ApiValue>(StringComparer.Ordinal)
-        {
-            ["path"] = path,
-            ["id"] = id,
-            ["name"] = Sessions.InputFile.IsValidFileName(name) ? name : "file",
-            ["size"] = size,
-            ["mode"] = ReadMode(source),
-            // The real hash is computed during the transfer, and policy does not depend on it.
-            ["sha256"] = Convert.ToHexStringLower(SHA256.HashData([])),
-        };
-        var upload = new PreparedUpload(id, $"upload {name} to {path}", remote.CreateRequest());
-        upload.Item.NoRollback = NoRollback ?? undoProblem;
-        upload.Item.Set("upload", ApiValue.FromProperties(fields));
-        await remote.CheckAsync(call, upload.Item);
+        var request = remote.CreateRequest();
+        request.NoRollback = NoRollback ?? undoProblem;
+        var upload = await UploadSource.StoreAsync(call, source, request, remote.CreateSubmitter(), new(StringComparer.Ordinal) { ["path"] = path });
         if (undoProblem is not null)
             call.Printer.PrintStatus($"the upload to {path} has no automatic undo, because {undoProblem}");
-        fields["sha256"] = await SendAsync(upload, source, size);
-        upload.Item.Set("upload", ApiValue.FromProperties(fields));
         return upload;
     }
-
-    private static string ReadMode(FileStream file) => OperatingSystem.IsWindows()
-        ? "644"
-        : Convert.ToString((int)(File.GetUnixFileMode(file.SafeFileHandle) | UnixFileMode.UserRead) & PermissionBits, 8);
-
-    private static CliFailureException CreateReadError(string path, Exception error) => new($"cannot read {path}: {error.Message}");
 
     // A paused run can retry the upload.
     private async Task<bool> HasEndedAsync(long run) => !call.CancellationToken.IsCancellationRequested
         && (await call.Client.Executions[run].GetAsync(call.CancellationToken)).CompletedAt is not null;
-
-    private async Task<string> SendAsync(PreparedUpload upload, FileStream source, long size)
-    {
-        using var progress = new CopyProgressPrinter(call.Context, Path.GetFileName(source.Name), size);
-        try
-        {
-            return await new ChunkClient(call).SendAsync(upload.Id, source, size, progress);
-        }
-        catch (Exception error) when (error is IOException or CliFailureException or OperationCanceledException)
-        {
-            await upload.ReleaseAsync(call);
-            if (error is IOException)
-                throw CreateReadError(source.Name, error);
-            throw;
-        }
-    }
-
-    private FileStream Open(string localPath)
-    {
-        var path = Path.Combine(call.Context.CurrentDirectory, localPath);
-        if (Directory.Exists(path))
-            throw CliFailureException.WithCode("not_a_file", $"{localPath} is a directory. Pack it with tar, and copy the archive.");
-        try
-        {
-            var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);
-            // Devices and files in /proc report no size, and would arrive empty.
-            var hasSize = file.CanSeek && (file.Length > 0 || file.ReadByte() < 0);
-            if (hasSize && file.Length <= Sessions.FileCopy.MaxBytes)
-                return file;
-            file.Dispose();
-            throw hasSize
-                ? CliFailureException.WithCode(ApiError.FileTooLarge, $"{localPath} is larger than 1 GiB. Compress or split it.")
-                : CliFailureException.WithCode("not_a_file", $"{localPath} is not a regular file. Save its content to one first.");
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            throw CreateReadError(localPath, error);
-        }
-    }
 }

@@ -36,14 +36,14 @@ internal sealed record RemoteFile(string Hosts, string Path)
     internal Task<PreviewSheet> PreviewAsync(ApiCommandContext call, CommandOfHandRequest request) => CreateSubmitter().PreviewAsync(call, request);
 
     /// <summary>Fails if the server would refuse the transfer.</summary>
-    internal async Task CheckAsync(ApiCommandContext call, CommandOfHandRequest request)
+    internal static async Task CheckAsync(ApiCommandContext call, CommandOfHandRequest request, CommandSubmitter submitter)
     {
         try
         {
-            if ((await PreviewAsync(call, request)).Problems is [var problem, ..])
+            if ((await submitter.PreviewAsync(call, request)).Problems is [var problem, ..])
                 throw CliFailureException.WithCode(problem.Code, problem.Detail);
         }
-        catch (CliFailureException error) when (error.Details.Errors.Keys.Any(name => name is "upload" or "download"))
+        catch (CliFailureException error) when (error.Details.Errors.Keys.Any(name => name is "upload" or "download" or "upload.pod"))
         {
             throw CliFailureException.WithCode("server_too_old", "this server cannot copy files. Upgrade it.");
         }

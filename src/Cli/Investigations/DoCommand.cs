@@ -118,12 +118,15 @@ internal sealed class DoCommand
             var argv => string.Join(' ', argv.Select(ShellQuoting.Quote)),
         };
         var request = CreateRequest(call, command, inputs);
+        var submitter = new CommandSubmitter(GetTicket(call), call.GetValue(_environment)) { PausedRunId = call.GetValue(_run) };
+        if (!_window.IsSet(call) && await ClusterTransfer.TryRunAsync(call, request, submitter, !call.GetValue(_detach)) is { } transferCode)
+            return transferCode;
+
         var maxInputBytes = KubeCommandPreparer.AppliesTo(request) ? Actors.Kubernetes.LocalFiles.MaxUnpackedBytes : PipedInputReader.MaxBytes;
         var stdin = call.GetValue(_noStdin) || (command is not null && !StdinEmbedder.MayReadStdin(command))
             ? null
             : PipedInputReader.StartIfRedirected(call.Context, maxInputBytes);
         var piped = stdin is null ? [] : await stdin.ReadToEndAsync(call.CancellationToken);
-        var submitter = new CommandSubmitter(GetTicket(call), call.GetValue(_environment)) { PausedRunId = call.GetValue(_run) };
         if (!await TryAddLocalDataAsync(call, request, submitter, piped)) return ExitCodes.Ok;
         _window.Apply(call, request);
         if (piped is not [_, ..] && await HandleTerminalProgramAsync(call, request) is { } exitCode) return exitCode;

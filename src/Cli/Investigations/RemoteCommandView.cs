@@ -65,6 +65,8 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
                 PrintInspection(step, payload);
                 break;
             case "approval.requested":
+                foreach (var rule in payload.Rules.Where(rule => rule.Id == "inspection.failed"))
+                    PrintStatus(rule.Reason);
                 PrintStatus($"waiting for approval ({payload.Quorum}): {CliExecutable.Name} approve {run.Id}");
                 break;
             case "approval.vote" when payload.Notes.Length > 0:
@@ -129,18 +131,20 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     internal bool WarnIfOutputAltered()
     {
         if (call.Context.IsTerminal) return false;
+        var isInCluster = session.Steps.Any(step => step.Fields.Any(field => field.Name == "cluster"));
+        var copy = isInCluster ? $"{CliExecutable.Name} do CLUSTER kubectl cp POD:PATH FILE" : $"{CliExecutable.Name} cp HOST:PATH FILE";
         if (_hasBinaryOutput)
         {
             PrintStatus("output_not_intact: the command wrote binary data, and only UTF-8 text is delivered unchanged. To get a file, run: "
-                + $"{CliExecutable.Name} cp HOST:PATH FILE");
+                + copy);
         }
 
         if (_isTruncated)
-            PrintStatus($"output_not_intact: the output is too large. To get a large file, run: {CliExecutable.Name} cp HOST:PATH FILE");
+            PrintStatus($"output_not_intact: the output is too large. To get a large file, run: {copy}");
         if (_isMasked && _hasMaskInStdout)
         {
             PrintStatus("output_not_intact: secrets in the output were masked as ***, so do not use it as a copy of the data. "
-                + "To change a file, edit it on the host, for example with sed -i");
+                + (isInCluster ? $"To get a file, run: {copy}" : "To change a file, edit it on the host, for example with sed -i"));
             return true;
         }
 

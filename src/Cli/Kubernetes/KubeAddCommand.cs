@@ -98,6 +98,10 @@ internal sealed class KubeAddCommand
         if (cluster.WorkerAccount)
             call.Printer.PrintStatus($"start the worker in the cluster with: --capabilities {KubernetesCluster.GetWorkerAccountCapability(cluster.Name)}");
         KubeReadinessPrinter.Print(call, cluster);
+
+        // A cluster's own worker can start only after this command.
+        if (!call.Printer.IsJson && !cluster.WorkerAccount)
+            await VersionSkewChecker.WarnAsync(call, cluster.Name);
         return ExitCodes.Ok;
     }
 

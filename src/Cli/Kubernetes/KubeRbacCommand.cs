@@ -26,9 +26,14 @@ internal static class KubeRbacCommand
             Description = "Use an existing service account, such as a worker's, instead of creating a new account and token",
             HelpName = "NAMESPACE/NAME",
         };
+        var extras = new Option<string[]>("--allow")
+        {
+            Description = "Also grant access to `webhooks`, `debug` containers, or a custom resource such as certificates.cert-manager.io (repeatable)",
+            HelpName = "NAME",
+        };
         var command = new Command("rbac", "Print the Kubernetes manifest that gives Cavra access to a cluster\nTo apply the manifest, pipe the output to `kubectl apply -f -`.")
         {
-            namespaces, readOnly, manageRoles, impersonate, users, account,
+            namespaces, readOnly, manageRoles, impersonate, users, account, extras,
         };
         command.SetAction(parsed =>
         {
@@ -39,18 +44,28 @@ internal static class KubeRbacCommand
                 ManagesRoles = parsed.GetValue(manageRoles),
                 Impersonates = parsed.GetValue(impersonate),
                 Users = [.. parsed.GetValue(users) ?? []],
+                Extras = [.. (parsed.GetValue(extras) ?? []).SelectMany(list => list.Split(',')).Distinct(StringComparer.Ordinal)],
                 ExistingAccount = parsed.GetValue(account) is { } text ? ParseAccount(text) : null,
             };
-            if (manifest.Namespaces.FirstOrDefault(name => !KubernetesCluster.IsValidNamespace(name)) is { } invalid)
-                throw new CliFailureException($"--namespace '{invalid}' is not a valid namespace name.", ExitCodes.Usage);
-            if (manifest is { Users.IsEmpty: false, Impersonates: false })
-                throw new CliFailureException("--user requires --impersonate.", ExitCodes.Usage);
-            if (manifest is { IsReadOnly: true, ManagesRoles: true })
-                throw new CliFailureException("--manage-roles cannot be combined with --read-only.", ExitCodes.Usage);
+            if (FindProblem(manifest) is { } problem)
+                throw new CliFailureException(problem, ExitCodes.Usage);
             context.Out.Write(manifest.ToYaml());
             return ExitCodes.Ok;
         });
         return command;
+    }
+
+    private static string? FindProblem(KubeRbacManifest manifest)
+    {
+        if (manifest.Namespaces.FirstOrDefault(name => !KubernetesCluster.IsValidNamespace(name)) is { } invalid)
+            return $"--namespace '{invalid}' is not a valid namespace name.";
+        if (manifest.Extras.FirstOrDefault(name => !KubeRbacManifest.IsValidExtra(name)) is { } unknown)
+            return $"--allow '{unknown}' must be webhooks, debug, or a resource's plural and group, such as certificates.cert-manager.io.";
+        if (manifest is { Users.IsEmpty: false, Impersonates: false })
+            return "--user requires --impersonate.";
+        if (manifest.IsReadOnly && manifest.Extras.Contains(KubeRbacManifest.Debug))
+            return "--allow debug cannot be combined with --read-only.";
+        return manifest is { IsReadOnly: true, ManagesRoles: true } ? "--manage-roles cannot be combined with --read-only." : null;
     }
 
     private static (string Namespace, string Name) ParseAccount(string text) =>

@@ -5,6 +5,9 @@ namespace Cavra.Actors.Cli.Kubernetes;
 /// <summary>The service account, roles and bindings that give Cavra access to a cluster.</summary>
 internal sealed record KubeRbacManifest
 {
+    public const string Debug = "debug";
+
+    private const string Webhooks = "webhooks";
     private const string RbacVersion = "apiVersion: rbac.authorization.k8s.io/v1";
 
     private const string AccountDocuments = """
@@ -67,6 +70,9 @@ internal sealed record KubeRbacManifest
     /// <summary>The only Cavra users that the account can impersonate. Empty means any user.</summary>
     public ImmutableArray<string> Users { get; init; } = [];
 
+    /// <summary>What steps can access beyond the built-in role: webhooks, debug containers and custom resources.</summary>
+    public ImmutableArray<string> Extras { get; init; } = [];
+
     /// <summary>The service account to use, or null to create one.</summary>
     public (string Namespace, string Name)? ExistingAccount { get; init; }
 
@@ -77,6 +83,9 @@ internal sealed record KubeRbacManifest
     private string StepSubject => Impersonates
         ? $"{{apiGroup: rbac.authorization.k8s.io, kind: Group, name: \"{PlannedKubeCluster.ImpersonatedGroup}\"}}"
         : AccountSubject;
+
+    public static bool IsValidExtra(string name) =>
+        name is Debug or Webhooks || (name.Split('.') is [_, _, ..] parts && parts.All(KubernetesCluster.IsValidNamespace));
 
     public string ToYaml() => string.Join("\n---\n", ListDocuments()) + "\n";
 
@@ -98,10 +107,30 @@ internal sealed record KubeRbacManifest
         string?[] rules = [ApiServiceRule, Namespaces.IsEmpty ? ClusterReadRules : null, Namespaces.IsEmpty && !IsReadOnly ? NodeWriteRule : null];
         yield return FormatRole("cavra-cluster", string.Join('\n', rules.OfType<string>()));
         yield return FormatBinding("cavra-cluster", "cavra-cluster", null, StepSubject);
+        foreach (var extra in Extras)
+        {
+            // Each has its own role, so that a later manifest does not take it away. Webhooks belong to no namespace.
+            yield return FormatRole("cavra-allow-" + extra, FormatExtraRule(extra));
+            foreach (var space in (extra == Webhooks ? [] : Namespaces).Cast<string?>().DefaultIfEmpty())
+                yield return FormatBinding("cavra-allow-" + extra, "cavra-allow-" + extra, space, StepSubject);
+        }
+
         if (!Impersonates)
             yield break;
         yield return FormatRole("cavra-impersonator", FormatImpersonationRules());
         yield return FormatBinding("cavra-impersonator", "cavra-impersonator", null, AccountSubject);
+    }
+
+    private string FormatExtraRule(string extra)
+    {
+        var verbs = IsReadOnly ? "get, list, watch" : "get, list, watch, create, update, patch, delete, deletecollection";
+        var (group, resources) = (extra, extra.Split('.', 2)) switch
+        {
+            (Debug, _) => ("", "pods/ephemeralcontainers"),
+            (Webhooks, _) => ("admissionregistration.k8s.io", "mutatingwebhookconfigurations, validatingwebhookconfigurations"),
+            (_, var parts) => (parts[1], $"\"{parts[0]}\", \"{parts[0]}/scale\""),
+        };
+        return $$"""  - {apiGroups: ["{{group}}"], resources: [{{resources}}], verbs: [{{(extra == Debug ? "patch, update" : verbs)}}]}""";
     }
 
     private string FormatImpersonationRules()

@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Kubernetes.Typed;
 using Cavra.Actors.Cli.Terminal;
@@ -35,8 +36,10 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
     {
         call = InDirectory(call);
         var (first, others) = TypedLine.SplitFirst(text);
-        if (await TrySetStateAsync(call, first, queue) || (queue.Items.Count == 0 && await TrySaveOutputAsync(call, first)))
-            return others.Length == 0 ? LineResult.Ok : await EnterAsync(call, others, queue);
+        var handled = await TrySetStateAsync(call, first, queue) ? LineResult.Ok
+            : await TrySaveOutputAsync(call, first, queue) ?? await TryCopyAsync(call, first, queue, mayRunNow: queue.Items.Count == 0);
+        if (handled is not null)
+            return others.Length == 0 || handled != LineResult.Ok ? handled : await EnterAsync(call, others, queue);
         if (IsLocal(new(text)))
             return await RunLocallyAsync(call, text);
         if (others.Length > 0 && IsLocal(new(first)))
@@ -48,7 +51,7 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
         if (new TypedLine(text).Outputs.Any())
         {
             throw CliFailureException.WithCode(
-                ApiError.StateNotKept, "the file would stay on the worker. Enter `COMMAND > FILE` alone while nothing is queued, or use :add.");
+                ApiError.StateNotKept, "the file would stay on the worker. Enter `COMMAND > FILE` on a line of its own, or use :add.");
         }
 
         if (await CreateEntryAsync(call, text, queue) is not { } entry)
@@ -61,6 +64,8 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
 
     internal override async Task<LineResult> EnqueueAsync(ApiCommandContext call, string text, ChangeQueue queue)
     {
+        if (await TryCopyAsync(InDirectory(call), text, queue, mayRunNow: false) is { } copied)
+            return copied;
         if (await CreateEntryAsync(InDirectory(call), text, queue) is { } entry)
             await queue.AddAsync(call, entry);
         return LineResult.Ok;
@@ -78,6 +83,12 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
         ["oc", "project", var name] => name,
         _ => KubeCall.ParsePlain(text) is { IsHelm: false, Texts: ["config", "set-context", ..] } call ? call.Namespace : null,
     };
+
+    private static void CheckAliases(IEnumerable<string> definitions)
+    {
+        if (definitions.Any(definition => definition != "k=kubectl"))
+            throw CliFailureException.WithCode(ApiError.StateNotKept, "this prompt has one alias, which is k for kubectl.");
+    }
 
     private ApiCommandContext InDirectory(ApiCommandContext call) => call with { Context = call.Context with { CurrentDirectory = _directory } };
 
@@ -99,6 +110,8 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
             _variables.Values.Remove(unset);
         else if (text.StartsWith("cd ", StringComparison.Ordinal) && _variables.Expand(text[3..].Trim(), isSplit: true) is { } path)
             ChangeDirectory(Path.GetFullPath(path, _directory));
+        else if (PlainCommandParser.SplitArguments(text) is ["alias", ..] words)
+            CheckAliases(words.Skip(1));
         else if (new TypedLine(text).OnlySetsState)
             throw CliFailureException.WithCode(ApiError.StateNotKept, "this prompt keeps only NAME=VALUE, unset NAME and cd PATH, one at a time.");
         else if (MaySetNamespace(text) && FindNamespace(Prepare(text)) is { } space)
@@ -126,6 +139,12 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
 
         if (queue.Items.Count > 0)
             throw CliFailureException.WithCode(ApiError.StateNotKept, "the value would be read before the queue runs. Use :submit first, or :now.");
+        if (SecretReadFinder.PrintsValues(Prepare(script)))
+        {
+            throw CliFailureException.WithCode(
+                "output_not_intact", "a Secret's values are masked, so nothing was sent. Save them with `COMMAND > FILE`, and name that file.");
+        }
+
         return await ReadAsync(call, Prepare(script));
     }
 
@@ -159,7 +178,7 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
             : throw new CliFailureException($"the command exited with {exitCode}, so nothing was sent.");
     }
 
-    private async Task<string> ReadAsync(ApiCommandContext call, string text)
+    private async Task<string> ReadAsync(ApiCommandContext call, string text, bool allowsChanges = false)
     {
         var request = CreateRequest(text);
         request.Reason = Settings.Reason;
@@ -167,30 +186,62 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
         if (!await preparer.TryPrepareAsync(request, Submitter))
             return "";
         var upload = await preparer.UploadAsync(request);
-        var output = (await new OutputReader(call, Submitter).ReadAsync(request))[0];
+        var output = (await new OutputReader(call, Submitter) { NeedsIntactOutput = true, AllowsChanges = allowsChanges }.ReadAsync(request))[0];
         await (upload?.ReleaseAsync(call) ?? Task.CompletedTask);
-        return output.Contains("***", StringComparison.Ordinal)
-            ? throw CliFailureException.WithCode("output_not_intact", "Cavra has masked a secret in the output, so it was not kept.")
-            : output;
+        return output;
     }
 
-    /// <summary>Writes the output of a read that ends in <c>&gt; FILE</c> to a local file. Returns false for any other line.</summary>
-    private async Task<bool> TrySaveOutputAsync(ApiCommandContext call, string typed)
+    /// <summary>Writes the output of a read that ends in <c>&gt; FILE</c> to a local file. Returns null for any other line.</summary>
+    private async Task<LineResult?> TrySaveOutputAsync(ApiCommandContext call, string typed, ChangeQueue queue)
     {
         if (new TypedLine(typed) is var line && (!line.Outputs.Any() || IsLocal(line)))
-            return false;
-        var text = Prepare(typed);
-        if (new TypedLine(text).Outputs.ToList() is not [{ IsLiteral: true } file] || file.End != text.Length)
-            return false;
-        var before = text[..file.Start].TrimEnd();
-        if (before.TrimEnd('>') is not [.. var command, ' '])
-            return false;
-        var output = await ReadAsync(call, command);
-        var path = Path.GetFullPath(file.Text, _directory);
-        await (before.EndsWith(">>", StringComparison.Ordinal)
-            ? File.AppendAllTextAsync(path, output, call.CancellationToken)
-            : File.WriteAllTextAsync(path, output, call.CancellationToken));
-        return true;
+            return null;
+        if (OutputRedirection.Parse(Prepare(typed)) is not { } redirection)
+            return null;
+
+        var result = LineResult.Ok;
+        if (SecretReadFinder.PrintsValues(redirection.Command))
+        {
+            var request = CreateRequest(redirection.Command);
+            request.Reason = Settings.Reason;
+            result = new(await redirection.SaveSecretAsync(call, request, Submitter));
+        }
+        else
+        {
+            // A command in a container has no undo, so it need not wait for :submit unless other changes come first.
+            var isExec = queue.Items.Count == 0 && KubeCall.FindAll(new(redirection.Command)) is [{ IsHelm: false, Verb: "exec" }];
+            var output = await ReadAsync(call, redirection.Command, allowsChanges: isExec);
+            var path = Path.GetFullPath(redirection.File, _directory);
+            await (redirection.Appends
+                ? File.AppendAllTextAsync(path, output, call.CancellationToken)
+                : File.WriteAllTextAsync(path, output, call.CancellationToken));
+        }
+
+        if (result == LineResult.Ok && queue.Items.Count > 0)
+            call.Printer.PrintStatus($"{redirection.File} has the state from before the queued changes");
+        return result;
+    }
+
+    /// <summary>Queues a <c>kubectl cp</c>, or runs a download that nothing precedes. Returns null for any other line.</summary>
+    private async Task<LineResult?> TryCopyAsync(ApiCommandContext call, string typed, ChangeQueue queue, bool mayRunNow)
+    {
+        if (KubeCall.FindAll(new(ExpandAlias(typed))) is not [{ Verb: "cp" }] || PodCopy.Parse(Prepare(typed)) is not { } copy)
+            return null;
+
+        var destination = copy.FindDestination(call);
+        if (destination is not null && queue.Items.Any(item => item.Destination is not null))
+            throw CliFailureException.WithCode("queue_full", "a run downloads one file. Use :submit first, or pack the files with tar.");
+
+        var request = CreateRequest(typed);
+        var upload = await copy.PrepareAsync(call, request, Submitter);
+        if (destination is null || !mayRunNow)
+        {
+            await queue.AddAsync(call, new(typed, request) { Upload = upload, Destination = destination });
+            return LineResult.Ok;
+        }
+
+        request.Reason = Settings.Reason;
+        return new(await new FileDownloader(call).WatchAndFetchAsync(await Submitter.StartAsync(call, request), destination));
     }
 
     /// <summary>Returns null if an editor was left without a change.</summary>

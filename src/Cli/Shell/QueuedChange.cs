@@ -19,6 +19,9 @@ internal sealed class QueuedChange(string label, CommandOfHandRequest request)
 
     internal PreparedUpload? Upload { get; init; }
 
+    /// <summary>The local file for what the entry downloads.</summary>
+    internal string? Destination { get; init; }
+
     internal QueuedSql? Sql { get; set; }
 
     /// <summary>Null for SQL and for a cluster.</summary>

@@ -1,6 +1,8 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Editing;
 using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Prompts;
@@ -23,6 +25,8 @@ internal sealed class SubmittedQueue(ApiCommandContext call, ShellRunner runner,
             call.Printer.PrintStatus("later lines get the expected directory, but not the variables and options of this queue");
         foreach (var shell in _entries.Select(entry => entry.Shell).OfType<UserShell>())
             shell.Directory = queue.GetDirectory(shell) ?? shell.Directory;
+        if (_entries.Exists(entry => entry.Destination is not null))
+            call.Printer.PrintStatus($"to save the download afterwards: {CliExecutable.Name} cp --run {run.SessionId} PATH");
         _entries.ForEach(queue.Remove);
         return new(DoCommand.ReportDetached(call, run));
     }
@@ -41,6 +45,9 @@ internal sealed class SubmittedQueue(ApiCommandContext call, ShellRunner runner,
             }
             var progress = new QueueProgress(run);
             var steps = progress.Steps;
+            foreach (var (entry, _) in _entries.Zip(steps).Where(pair => pair is { First.Destination: not null, Second.Outcome: "succeeded" }))
+                await new FileDownloader(call).FetchAsync(run.SessionId, entry.Destination!);
+
             var restart = _isAbandoned ? null : FindRestart(run, steps);
             var result = RecordLines(run, steps, restart);
             if (restart is not null)
@@ -168,6 +175,9 @@ internal sealed class SubmittedQueue(ApiCommandContext call, ShellRunner runner,
         var hasEnded = run.State is "completed" or "failed" or "cancelled";
         foreach (var (entry, step) in _entries.Zip(steps).Where(pair => hasEnded && pair.Second.StartedAt is null && !_kept.Contains(pair.First)))
             queue.Print(call, entry, step.LineStep is null ? "not run: " : $"not run on {step.Hosts[0].Host}: ");
+        if (await FailedStatement.FindPartialAsync(call, run, _entries) is { } statement)
+            call.Printer.PrintStatus($"the later statements did not run, because their connection ended at: {statement}");
+
         var edits = _kept.Select(entry => entry.Edit).OfType<PendingEdit>().ToList();
         if (edits.Count > 0 && steps.Exists(step => step.ExitCode == FileEditScript.UnchangedExitCode))
         {

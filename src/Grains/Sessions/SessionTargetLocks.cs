@@ -59,7 +59,7 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     {
         TargetReply? reply = null;
         _isAcquiring = true;
-        var request = new TargetRequest(session.Id, SessionTargetRules.GetPlanTargets(session.Plan), session.TargetsWaitSince ?? context.UtcNow);
+        var request = new TargetRequest(session.Id, SessionTargetRules.GetAllLocks(session), session.TargetsWaitSince ?? context.UtcNow);
         // A repair goes ahead of the other runs that wait for the paused run.
         if (!session.Takeovers.IsEmpty) request = request with { Since = DateTimeOffset.MinValue };
         await context.TryApplyEffectAsync(async () =>
@@ -80,7 +80,7 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         var holders = ImmutableArray.CreateBuilder<SessionView>();
         await context.TryApplyEffectAsync(async () =>
         {
-            locks = await GetLockGrain(session).GetBlockingLocksAsync(session.Id, SessionTargetRules.GetPlanTargets(session.Plan));
+            locks = await GetLockGrain(session).GetBlockingLocksAsync(session.Id, SessionTargetRules.GetAllLocks(session));
             foreach (var holder in locks.Select(held => held.HeldBySession).Distinct().Take(MaxExplainedHolders))
                 if (await context.Grains.GetGrain<IExecutionSession>(holder.Value).GetViewAsync() is { } view) holders.Add(view);
         });

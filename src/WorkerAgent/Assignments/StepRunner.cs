@@ -233,6 +233,8 @@ internal sealed partial class StepRunner(
 
     private Task<StepExecutionResult> RunPreparedStepAsync(StepExecution prepared, CommandFrame command, ActiveStepExecution execution)
     {
+        if (command.Estimate is not null)
+            prepared = prepared with { ExtendEstimate = () => ExtendEstimate(execution) };
         var running = executor.RunStepAsync(prepared, new ReportingStepObserver(this, command, execution), execution.StopSource.Token);
         // Overlaps with the journal write and the start of the command.
         prepared.Redactor.PrepareMatcher();
@@ -287,6 +289,12 @@ internal sealed partial class StepRunner(
     }
 
     private Task RecordStepStartedAsync(StepKey key) => journal.AppendRecordAsync(new StartedRecord(key));
+
+    private void ExtendEstimate(ActiveStepExecution execution)
+    {
+        if (time.GetElapsedTime(execution.ReceivedTimestamp) + StepEstimate.Timeout <= StepEstimate.ClusterTimeout)
+            execution.StopSource.CancelAfter(StepEstimate.Timeout);
+    }
 
     private void ReportStepStarted(CommandFrame command, StepKey key)
     {

@@ -61,6 +61,9 @@ internal sealed record StepExecution
     /// <summary>The changes that the step's approved automatic preview showed. Null until the preview has been repeated.</summary>
     internal IChangePreview? ApprovedPreview { get; init; }
 
+    /// <summary>Gives an estimate more time, because its cluster has answered. Null for other commands.</summary>
+    internal Action? ExtendEstimate { get; init; }
+
     /// <summary>The objects that the step saves on the server. Null unless the step has <c>rollback: auto</c>.</summary>
     internal SavedObjectClient? SavedObjects { get; init; }
 

@@ -9,6 +9,7 @@ using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Pods;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
+using Cavra.Actors.WorkerAgent.Kubernetes.Queues;
 using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
@@ -23,6 +24,8 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes;
 internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandboxLauncher launcher, NetworkTargetResolver targets, TimeProvider time)
     : IChangeHandler
 {
+    private readonly DryRunEffectCache _effects = new(time);
+
     /// <summary>The folders in which to look for Kubernetes clients that are installed outside <c>/usr</c>.</summary>
     internal string? ClientSearchPath { get; init; } = Environment.GetEnvironmentVariable("PATH");
 
@@ -37,17 +40,17 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         using var session = await OpenSessionAsync(step, invocation.Pump, cancellationToken);
         if (inspection.EnteredNamespace is { } entered)
             return await CheckPodAccessAsync(invocation, session, entered, cancellationToken);
-        if (!inspection.IsBinding)
-            await invocation.WriteOutputAsync("Warning: the result is not known yet, because an earlier step may change the same objects.\n");
-        var result = await Programs.DryRunAsync(invocation, session, [], "", cancellationToken);
-        if (result.Findings is not { } findings)
+        var estimator = new KubernetesEstimator(invocation, session, _effects.FindEarlier(step));
+        var result = await estimator.RunAsync(Programs, cancellationToken);
+        _effects.Store(step, estimator.Preview, result);
+        if (result is not { Outcome: StepOutcome.Succeeded, Findings: { } findings })
             return result;
 
-        // An earlier step may grant the permission, or create what the command needs.
-        findings = findings with { Refusal = inspection.IsBinding ? findings.Refusal : null };
-        if (session.Cluster.DeletesReplica && result.Outcome == StepOutcome.Succeeded)
+        if (session.Cluster.DeletesReplica)
             findings = findings with { IsSpareReplica = await SpareReplicaChecker.IsSpareAsync(step.Command, session, cancellationToken) };
-        return result with { Findings = findings };
+
+        var hasOnlyEndedPods = session.Cluster.DeletesPods && estimator.Preview.Notes?.EndedPodCount == estimator.Preview.Report.Changes.Count;
+        return result with { Findings = findings with { HasOnlyEndedPods = hasOnlyEndedPods && !result.HasPreviewGap } };
     }
 
     public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
@@ -55,7 +58,9 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         if (invocation.Step.Planned is { Undo: not null })
             return await UndoAsync(invocation, cancellationToken);
         using var session = await OpenSessionAsync(invocation.Step, invocation.Pump, cancellationToken);
-        var result = await Programs.DryRunAsync(invocation, session, [], "", cancellationToken);
+        var preview = new KubernetesPreviewRecorder(session.Client, session.Cluster);
+        var result = await Programs.DryRunAsync(invocation, session, preview, (changes, _) => changes, cancellationToken);
+        _effects.Store(invocation.Step, preview, result);
         if (result.Findings?.Refusal is { } refusal)
             await invocation.Pump.WriteStatusAsync(refusal + "\n");
         return result;
@@ -66,19 +71,20 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         var step = invocation.Step;
         if (step.Planned is { Undo: not null })
             return await UndoAsync(invocation, cancellationToken);
-        var isReadOnly = step.Planned is { } planned && KubeAccessAnalyzer.IsLimitedToReads(planned, step.IsRollback);
-        var mode = isReadOnly ? KubernetesAccessMode.ReadOnly : KubernetesAccessMode.ReadWrite;
+        _effects.Forget(step.WorkFolder);
+        var mode = SelectMode(step);
         var findings = step.Planned is { OfferedUndo: not null } ? new FindingsCollector() : null;
-        var interceptor = !isReadOnly && step.SavedObjects is { } saved ? new ObjectSavingInterceptor(saved, time, findings) : null;
         var approvedChanges = step is { IsRollback: false, Planned.Preview.IsAuto: true }
             ? (step.ApprovedPreview as PreviewReport)?.Changes ?? []
             : null;
-        using var session = await OpenSessionAsync(step, invocation.Pump, cancellationToken);
-        var needsSpare = session.Cluster.DeletesReplica && step.ChangeScope is not { CanDeleteLastReplica: true };
-        if (needsSpare && !await SpareReplicaChecker.IsSpareAsync(step.Command, session, cancellationToken))
-            throw new StepStartException(StepReason.ExpectationFailed, "the pod has no other ready replica now. Submit it again, for two approvals");
+
+        using var session = await OpenSessionAsync(ConfineToLocks(step), invocation.Pump, cancellationToken);
+        var interceptor = await FindPodGuardAsync(step, session, cancellationToken);
+        if (mode == KubernetesAccessMode.ReadWrite && step.SavedObjects is { } saved)
+            interceptor ??= new ObjectSavingInterceptor(saved, time, findings) { Drifts = new(session.Client, session.Cluster) };
+
         using var proxy = new KubernetesProxy(session, mode, step.Redactor, interceptor, approvedChanges);
-        var result = await Programs.RunAsync(invocation, session, proxy, cancellationToken);
+        var result = await Programs.RunAsync(PodCopyScript.ReplaceCommand(invocation), session, proxy, cancellationToken);
         return result with { Findings = findings?.ToFindings(step.Redactor.MaskText) };
     }
 
@@ -87,6 +93,34 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         using var session = await OpenSessionAsync(invocation.Step, invocation.Pump, cancellationToken);
         var result = await AutomaticRollbackRunner.RunAsync(invocation, new ObjectRestorer(session.Client, time), time, cancellationToken);
         return session.AddToResult(result, invocation.Step.Redactor);
+    }
+
+    private static KubernetesAccessMode SelectMode(StepExecution step)
+    {
+        if (step.Kube!.Cluster.ReadsSecrets)
+            return KubernetesAccessMode.ReadSecrets;
+
+        var isReadOnly = step.Planned is { } planned && KubeAccessAnalyzer.IsLimitedToReads(planned, step.IsRollback);
+        return isReadOnly ? KubernetesAccessMode.ReadOnly : KubernetesAccessMode.ReadWrite;
+    }
+
+    /// <summary>A run that has locked only the namespaces of the step's dry run must not change any other.</summary>
+    private static StepExecution ConfineToLocks(StepExecution step) => step.ChangeScope is { LockedNamespaces: { IsDefaultOrEmpty: false } locked }
+        ? step with { Kube = step.Kube! with { Cluster = step.Kube.Cluster with { WriteNamespaces = locked } } }
+        : step;
+
+    /// <summary>Holds a deletion of pods to the reason why one approval was enough. Returns null if its requests need no check.</summary>
+    private static async Task<IKubernetesMutationInterceptor?> FindPodGuardAsync(
+        StepExecution step, KubernetesSession session, CancellationToken cancellationToken)
+    {
+        var cluster = session.Cluster;
+        if (cluster is { DeletesReplica: false, DeletesPods: false } || step.ChangeScope is { CanDeleteLastReplica: true }
+            || (cluster.DeletesReplica && await SpareReplicaChecker.IsSpareAsync(step.Command, session, cancellationToken)))
+            return null;
+
+        return cluster.DeletesPods
+            ? new EndedPodGuard()
+            : throw new StepStartException(StepReason.ExpectationFailed, "the pod has no other ready replica now. Submit it again, for two approvals");
     }
 
     private async Task<StepExecutionResult> CheckPodAccessAsync(

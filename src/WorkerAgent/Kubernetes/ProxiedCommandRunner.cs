@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -14,29 +15,28 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes;
 internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxLauncher launcher, string? clientSearchPath)
 {
     /// <summary>Runs the command as a dry run, and replaces its output with the changes.</summary>
-    /// <param name="keptPaths">The objects that the command's deletions must leave alone.</param>
-    /// <param name="heading">Text to print before the changes.</param>
+    /// <param name="format">Returns the text to print, given the changes and the end of the command's standard error.</param>
     internal async Task<StepExecutionResult> DryRunAsync(
-        CommandInvocation invocation, KubernetesSession session, ImmutableArray<string> keptPaths, string heading,
+        CommandInvocation invocation, KubernetesSession session, KubernetesPreviewRecorder preview, Func<string, string, string> format,
         CancellationToken cancellationToken)
     {
         var step = invocation.Step;
         using var scratch = new ScratchDirectory();
         var workFolderCopy = WorkFolderCopier.TryCopy(step, scratch, launcher.User?.Id);
-        using var proxy = new KubernetesProxy(session, KubernetesAccessMode.Preview, step.Redactor, interceptor: null, approvedChanges: null)
+        using var proxy = new KubernetesProxy(session, KubernetesAccessMode.Preview, step.Redactor, interceptor: null, approvedChanges: null, preview)
         {
-            KeptPaths = keptPaths,
+            KeptPaths = preview.KeptPaths,
         };
         var dryRun = invocation with
         {
             Step = step with { WorkFolder = workFolderCopy ?? step.WorkFolder },
             ConfigureSandbox = request => KubernetesSandboxSetup.RestrictToDryRun(request, workFolderCopy is not null),
-            ReplaceOutput = (exitCode, errorTail) => heading + FormatPreview(step, proxy, exitCode, errorTail),
+            ReplaceOutput = (exitCode, errorTail) => format(FormatPreview(step, proxy, exitCode, errorTail), errorTail),
         };
         var result = await RunAsync(dryRun, session, proxy, cancellationToken);
-        var report = proxy.Preview!.Report;
+        var report = preview.Report;
         var findings = result.Outcome == StepOutcome.Succeeded
-            ? proxy.Preview.Notes?.Findings.ToFindings(step.Redactor.MaskText)
+            ? CreateFindings(step, preview)
             : result.Findings ?? await FindRefusalAsync(step, session, proxy, cancellationToken);
         return result with { Preview = report, HasPreviewGap = report.HasGap, Findings = findings };
     }
@@ -65,6 +65,9 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
             },
         };
         var result = await commands.RunAsync(proxied, cancellationToken);
+        if (step.Planned?.Copy is not null)
+            return session.AddToResult(result, step.Redactor);
+
         if (proxy.HasUnknownPodSecret)
             await invocation.Pump.WriteStatusAsync(
                 "the output is hidden, because the command prints a secret of the pod whose value Cavra cannot read, and so cannot mask\n");
@@ -72,6 +75,18 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
             await invocation.Pump.WriteStatusAsync(
                 "the step handled more Secret values than Cavra can mask, so the rest of its output is hidden. Select fewer Secrets\n");
         return session.AddToResult(CheckResult(result, step, proxy, session), step.Redactor);
+    }
+
+    private static ChangeFindings? CreateFindings(StepExecution step, KubernetesPreviewRecorder preview)
+    {
+        var findings = preview.Notes?.Findings.ToFindings(step.Redactor.MaskText);
+
+        // A typed call names its own objects, whatever runs before it. Any other command may depend on what earlier steps leave behind.
+        var isRepeatable = preview.AreEarlierChangesKnown || (findings is not null && PreviewCompletenessEvaluator.IsOneCall(step.Command));
+        if (!isRepeatable || preview.Report.HasGap || KubeCommandText.MayBranch(step.Command) || preview.Footprint.Namespaces.IsDefault)
+            return findings;
+
+        return (findings ?? new()) with { Namespaces = preview.Footprint.Namespaces };
     }
 
     private static async Task<ChangeFindings?> FindRefusalAsync(
@@ -104,6 +119,8 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
         var report = proxy.Preview!.Report;
         report.HasGap = completeness is PreviewCompleteness.HadErrors or PreviewCompleteness.Failed;
         report.MaskDetails(step.Redactor.MaskText);
+        if (proxy.Preview.InvalidChange is { } invalid)
+            proxy.Preview.InvalidChange = step.Redactor.MaskText(invalid);
         // Otherwise, a command could hide an object from approvers by putting its name in a Secret.
         step.Redactor.ForgetObservedValues();
         return report.Format(completeness);

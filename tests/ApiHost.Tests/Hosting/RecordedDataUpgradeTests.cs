@@ -15,6 +15,7 @@ public sealed class RecordedDataUpgradeTests
     // The effective policy lists every setting. These values keep the behavior of the recorded releases.
     private static readonly (int Format, string Text)[] AddedSettings =
     [
+        (12, @"  ended_pod_deletions: two_approvals\n"),
         (11, @"  runbook_failures: restricted\n"),
         (11, @"  on_call_reads: approval\n"),
         (11, @"  pod_reads: approval\n  replica_deletions: two_approvals\n"),

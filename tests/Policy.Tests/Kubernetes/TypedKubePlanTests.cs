@@ -1,9 +1,12 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Presets;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Kubernetes;
 
@@ -71,6 +74,52 @@ public sealed class TypedKubePlanTests
     [InlineData("kubectl -n shop delete pod -l app=web", Written, true)]
     public void DeletePod_OnlyOneNamedPodCanNeedOneApprover(string command, string policy, bool needsTwo) =>
         Plan(command, policy).Steps[0].Decision.TwoKey.ShouldBe(needsTwo);
+
+    [Theory]
+    [InlineData("kubectl delete pods --field-selector status.phase=Failed -A", false)]
+    [InlineData("kubectl get pods -o name | grep job | xargs -r kubectl delete", false)]
+    [InlineData("for pod in $(kubectl get pods -o name); do kubectl delete $pod; done", false)]
+    [InlineData("kubectl delete pods,pvc --all", true)]
+    [InlineData("kubectl delete pod a; kubectl delete pvc a", true)]
+    [InlineData("kubectl get pvc -o name | xargs kubectl delete", true)]
+    public void DeletePods_CanNeedOneApprover_OnlyWithTheSetting(string command, bool needsTwo)
+    {
+        var step = Plan(command, "settings: {ended_pod_deletions: one_approval}\n").Steps[0];
+
+        step.Decision.Verdict.ShouldBe(Verdict.RequireApproval);
+        step.Decision.TwoKey.ShouldBe(needsTwo, string.Join(", ", step.Decision.Rules));
+        step.Cluster!.DeletesPods.ShouldBe(!needsTwo);
+        Plan(command).Steps[0].Decision.TwoKey.ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData("helm get values web", true)]
+    [InlineData("kubectl get secret -l owner=helm", true)]
+    [InlineData("kubectl get secret/db -o jsonpath='{.data.password}' | base64 -d", true)]
+    [InlineData("kubectl get secret db -o yaml | kubectl apply -n other -f -", false)]
+    [InlineData("helm get values $(kubectl delete pod web-1)", false)]
+    public void SecretRead_NeedsApproval_ButIsNoChange(string command, bool isRead)
+    {
+        var step = Plan(command).Steps[0];
+
+        step.Decision.Verdict.ShouldBe(Verdict.RequireApproval);
+        step.Cluster!.ReadsSecrets.ShouldBe(isRead);
+        (StepEffectAnalyzer.Describe(step, PreviewCoverage.None).Action == EffectAction.Read).ShouldBe(isRead);
+        step.Locks.IsEmpty.ShouldBe(isRead);
+    }
+
+    [Theory]
+    [InlineData("kubectl get secret db -o yaml", true)]
+    [InlineData("kubectl exec web-1 -- env", false)]
+    [InlineData("kubectl get secret db -o yaml; kubectl delete secret db", false)]
+    public void UnmaskedOutput_IsOnlyForReadsOfSecrets(string text, bool isAllowed)
+    {
+        var command = new AdHocCommand(text) { Cluster = "prod-eu", Copy = new(FileCopy.OutputPath) { IsOutput = true } };
+
+        var compiled = PlanCompiler.Compile(CreateRequest(text, Written) with { Runbook = AdHocRunbookBuilder.BuildRunbook(command, out _)! });
+
+        compiled.Problems.Any(problem => problem.Code == ApiError.KubeClusterInvalid).ShouldBe(!isAllowed);
+    }
 
     private static SessionPlan Plan(string text, string policy = Written)
     {

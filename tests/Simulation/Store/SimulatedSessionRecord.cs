@@ -35,7 +35,7 @@ internal sealed class SimulatedSessionRecord(SessionCommit firstCommit)
 
     /// <summary>All targets of the plan once a command with targets has been dispatched, and none before.</summary>
     public IReadOnlyCollection<string> LockedTargets =>
-        DecodedEvents.Any(e => e is PolicyDecided { AssignmentId: not null, Targets: not null }) ? SessionTargetRules.GetPlanTargets(Plan) : [];
+        DecodedEvents.Any(e => e is PolicyDecided { AssignmentId: not null, Targets: not null }) ? SessionTargetRules.GetAllLocks(State!) : [];
 
     /// <summary>Returns the targets that the session may have acted on, according to its workers' results.</summary>
     public IReadOnlyCollection<string> GetAffectedTargets() =>

@@ -7,17 +7,15 @@ internal sealed class KubernetesScenario : Scenario
 {
     private const string DeleteDeployment = "kubectl delete deployment web";
 
+    // Its selector differs from the old one, and cannot be changed in place.
+    private const string RecreateDeployment = "kubectl create deployment web --image=web:3 --dry-run=client -o json | sed 's/\"app\"/\"part\"/' "
+        + "| kubectl apply -f -";
+
     // The server and its controllers maintain these.
     private static readonly string[] IgnoredFields =
     [
         "status", "metadata.uid", "metadata.resourceVersion", "metadata.generation", "metadata.creationTimestamp",
         "metadata.annotations.deployment.kubernetes.io/revision",
-    ];
-
-    /// <summary>Jobs for which Cavra is known to break its word. The generator skips them. Remove an entry when its fault is fixed.</summary>
-    private static readonly (string Name, Predicate<List<string>> IsMet)[] KnownFaults =
-    [
-        ("The undo of a changed and then deleted Deployment pauses, because it looks for the earlier owner of its ReplicaSets", ChangesAndDeletes),
     ];
 
     internal KubernetesScenario(int seed)
@@ -27,11 +25,7 @@ internal sealed class KubernetesScenario : Scenario
         Setup.AddRange(PickSome(
             0, 2, "kubectl scale deployment web --replicas=6", "kubectl set image deployment/web web=web:hotfix",
             "kubectl label configmap settings owner=other", "kubectl create configmap flags --from-literal=beta=theirs"));
-        do
-        {
-            GenerateJob();
-        }
-        while (Array.Exists(KnownFaults, fault => fault.IsMet(Lines)));
+        GenerateJob();
     }
 
     internal override string Kind => "kubernetes";
@@ -61,12 +55,15 @@ internal sealed class KubernetesScenario : Scenario
     {
         var subject = "";
         var parents = new List<(int Indent, string Key)>();
+
         foreach (var line in step.Preview.Split('\n'))
         {
             if (line.Split(' ') is ["create" or "update" or "delete", var name, "in", "namespace", _])
                 subject = name;
             if (line.StartsWith("delete ", StringComparison.Ordinal))
                 prediction.Remove(subject);
+            if (line.Contains("(replaces the deleted object", StringComparison.Ordinal))
+                prediction.Restore(subject);
             if (line is not ['+' or '-' or ' ', ' ', ..] || line[2..].TrimStart(' ', '-').Split(':', 2) is not [var key, var value])
                 continue;
             var indent = line.IndexOf(key, 2, StringComparison.Ordinal);
@@ -78,9 +75,6 @@ internal sealed class KubernetesScenario : Scenario
                 prediction.Apply(line[0], new(subject, path), value.Trim(' ', '"'));
         }
     }
-
-    private static bool ChangesAndDeletes(List<string> lines) => lines.Contains(DeleteDeployment)
-        && lines.TakeWhile(line => line != DeleteDeployment).Any(line => line.Split(' ', '/').Contains("web"));
 
     private static bool IsIgnored(string path) => Array.Exists(IgnoredFields, field => path.StartsWith(field, StringComparison.Ordinal));
 
@@ -94,12 +88,17 @@ internal sealed class KubernetesScenario : Scenario
 
     private void GenerateJob()
     {
-        Lines.Clear();
         Lines.AddRange(PickSome(
             1, 3, "kubectl scale deployment web --replicas=4", "kubectl set image deployment/web web=web:2",
             "kubectl set env deployment/web MODE=new", "kubectl label deployment web tier=front",
             """kubectl patch configmap settings -p '{"data":{"mode":"new"}}'""",
             "kubectl create configmap flags --from-literal=beta=on", "kubectl delete configmap settings", DeleteDeployment));
+        if (Lines.Contains(DeleteDeployment) && HasChance(60))
+            Lines.Add(RecreateDeployment);
+        if (Lines.Contains("kubectl delete configmap settings") && HasChance(60))
+            Lines.Add("kubectl create configmap settings --from-literal=mode=fresh");
+        if (HasChance(20))
+            Setup.Add("""kubectl patch configmap settings -p '{"metadata":{"labels":{"by":"hand"}},"data":{"size":"9"}}'""");
         if (HasChance(20))
             InsertAnywhere("kubectl scale deployment missing --replicas=1");
         string[] writes =

@@ -48,6 +48,13 @@ internal sealed class Prediction(Snapshot before, Snapshot after)
             _values.Remove(property);
     }
 
+    /// <summary>Brings back a removed subject as it was at first, for a preview that shows how its replacement differs from that.</summary>
+    internal void Restore(string subject)
+    {
+        foreach (var (property, value) in before.Values.Where(entry => entry.Key.IsWithin(subject)))
+            _values[property] = value;
+    }
+
     internal void Rename(string subject, string newName)
     {
         var moved = _values.Where(entry => entry.Key.IsWithin(subject)).ToList();

@@ -83,7 +83,7 @@ internal sealed class FileCopyEndpoints(RequestSessionResolver sessions, FileCop
         if (Encoding.ASCII.GetString(summary.Item!).Split(' ') is not [var hash, var digits]
             || !int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var size))
             return Refusal.Create(ApiError.DigestMismatch, "The worker reported no valid size and hash.");
-        return new DownloadedFile(run.Steps[0].Copy!.Path, size, hash);
+        return new DownloadedFile(FileCopyService.FindDownload(run)!.Copy!.Path, size, hash);
     }
 
     private async Task WriteDownloadAsync(HttpContext context)

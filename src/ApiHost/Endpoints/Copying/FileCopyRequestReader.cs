@@ -1,9 +1,14 @@
 using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Hosts.Copying;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Copying;
 
@@ -11,20 +16,26 @@ namespace Cavra.Actors.ApiHost.Endpoints.Copying;
 internal static class FileCopyRequestReader
 {
     private const int MaxPathLength = 1024;
+    private const int MaxPodLength = 253;
 
     /// <summary>Returns the command with its transfer, if the body has one.</summary>
     public static AdHocCommand AddCopy(JsonBody body, AdHocCommand command)
     {
-        var upload = body.ReadObject("upload", "A file to write to the hosts instead of running a command. The rollback defaults to 'auto'", ReadUpload);
+        var upload = body.ReadObject("upload", "A file to write to the hosts or a pod instead of running a command. The rollback defaults to 'auto'", ReadUpload);
         var download = body.ReadObject(
-            "download", "A file to fetch from one host instead of running a command. It always needs approval", inner => new FileCopy(ReadPath(inner)));
+            "download",
+            $"A file to fetch from one host or pod instead of running a command, or {FileCopy.OutputPath} for the output of a command that "
+                + "reads Kubernetes Secrets. It always needs approval",
+            ReadPlace);
         if ((upload ?? download) is not { } copy)
             return command;
         var field = upload is null ? "download" : "upload";
-        if (command.Text.Length > 0 || command.ListNamedTargets().Any() || (upload is not null && download is not null))
+        if (download is { Path: FileCopy.OutputPath, Pod: null } && command is { Text.Length: > 0, Hosts.IsEmpty: true })
+            copy = copy with { IsOutput = true };
+        if (upload is not null && download is not null)
             body.Fail(field, "cannot be combined with a command, a database, a cluster or another transfer");
-        if (command.Hosts.IsEmpty)
-            body.Fail("hosts", $"is required with '{field}'");
+        else
+            CheckTarget(body, command, copy, field);
         if (command.Rollback is not (null or AutomaticRollback.Keyword))
             body.Fail("rollback", $"cannot be a command with '{field}'");
         if (download is not null && command is not { Rollback: null, NoRollback: null })
@@ -39,26 +50,77 @@ internal static class FileCopyRequestReader
         var copies = command.GetAllCommands().Select(item => item.Copy).OfType<FileCopy>().ToList();
         if (hasBlock && copies.Count > 0)
             body.Fail("block", "cannot be combined with 'upload' or 'download'");
-        if (!command.Then.IsEmpty && copies.Exists(copy => copy.Upload is null))
+        if (!command.Then.IsEmpty && copies.Exists(copy => copy is { Upload: null, NeedsCluster: false }))
             body.Fail("then", "cannot be combined with 'download'");
+        else if (copies.Count(copy => copy.Upload is null) > 1)
+            body.Fail("then", "can have only one 'download'");
         var uploads = copies.Select(copy => copy.Upload).OfType<UploadedFile>().Distinct();
         if (uploads.CountBy(file => file.Id, StringComparer.Ordinal).Any(group => group.Value > 1))
             body.Fail("then", "must not describe different files with the same upload ID");
     }
 
-    private static string ReadPath(JsonBody body)
+    /// <summary>Refuses a transfer that the servers, the workers or the caller cannot perform.</summary>
+    public static Refusal? CheckCaller(AdHocCommand command, Actor actor, IClusterFormat format)
     {
-        if (body.ReadString("path", "The file's absolute path on the host", MaxPathLength, required: true) is not { } path)
-            return "";
+        var copies = command.GetAllCommands().Select(item => item.Copy).OfType<FileCopy>().ToList();
+        if (copies.Exists(copy => !format.Supports(copy.NeedsCluster ? FormatFeature.ClusterTransfers : FormatFeature.FileCopies)))
+            return FileCopyService.UpgradeRefusal;
+
+        return copies.Exists(copy => copy.IsOutput) && actor.Source != SessionSource.Person
+            ? Refusal.Create(ApiError.Forbidden, "Only a person can save the values of a Secret.")
+            : null;
+    }
+
+    private static void CheckTarget(JsonBody body, AdHocCommand command, FileCopy copy, string field)
+    {
+        if (!copy.NeedsCluster)
+        {
+            if (command.Text.Length > 0 || command.ListNamedTargets().Any())
+                body.Fail(field, "cannot be combined with a command, a database, a cluster or another transfer");
+            if (command.Hosts.IsEmpty)
+                body.Fail("hosts", $"is required with '{field}'");
+            return;
+        }
+
+        var hasOthers = command is not { Hosts.IsEmpty: true, Database: null, Target: null, Rollback: null };
+        if (hasOthers || (command.Text.Length > 0 && !copy.IsOutput))
+            body.Fail(field, "cannot be combined with hosts, a database, a rollback or another command in a cluster");
+    }
+
+    private static string? ReadObjectName(JsonBody body, string field, string description)
+    {
+        var name = body.ReadName(field, description, MaxPodLength);
+        if (name is not null && !name.Split('.').All(part => KubernetesCluster.IsValidName(part, MaxPodLength)))
+            body.Fail(field, "must consist of lowercase letters, digits, '-' and '.'");
+        return name;
+    }
+
+    private static FileCopy ReadPlace(JsonBody body)
+    {
+        var path = body.ReadString("path", "The file's absolute path on the host, or its path in the pod", MaxPathLength, required: true);
+        var pod = ReadObjectName(body, "pod", "The pod in the command's cluster and namespace, instead of hosts");
+        var container = ReadObjectName(body, "container", "The pod's container (default: the one that kubectl selects)");
+        if (container is not null && pod is null)
+            body.Fail("container", "requires 'pod'");
+        if (path is null)
+            return new("");
+
+        if (pod is not null)
+        {
+            if (path.Length == 0 || path.Any(char.IsControl) || path.Split('/').Contains(".."))
+                body.Fail("path", "must be a path without '..' or control characters");
+            return new(path) { Pod = pod, Container = container };
+        }
+
         var plain = FileCopyCommand.NormalizePath(path);
         if (plain is null)
             body.Fail("path", "must be the absolute path of a file, without '..' or control characters");
-        return plain ?? "";
+        return new(plain ?? "");
     }
 
     private static FileCopy ReadUpload(JsonBody body)
     {
-        var path = ReadPath(body);
+        var place = ReadPlace(body);
         var id = body.ReadName("id", "The ID under which you stored the content with PUT /api/v1/uploads/{id}", UploadedFile.IdLength, required: true);
         var name = body.ReadString("name", "The original file name, which approvers see", InputFile.MaxNameLength) ?? "file";
         var size = body.ReadInt32("size", "The size in bytes", 0, FileCopy.MaxBytes, required: true);
@@ -75,6 +137,6 @@ internal static class FileCopyRequestReader
             body.Fail("sha256", "must be the hash of an empty file if the size is 0");
         if (mode is not [>= '4' and <= '7', >= '0' and <= '7', >= '0' and <= '7'])
             body.Fail("mode", "must be three octal digits that let the owner read the file");
-        return new(path, new(id ?? "", name, size ?? 0, hash ?? "", mode));
+        return place with { Upload = new(id ?? "", name, size ?? 0, hash ?? "", mode) };
     }
 }

@@ -176,10 +176,10 @@ internal sealed partial class AdHocCommandEndpoints(
         var infersRollback = body.Flag("infer_rollback", "Without 'rollback', save what the command changes on hosts in every environment, and not only in prod. Default: true with 'shell'")
             ?? command is { Shell: not null, NoRollback: null };
         command = command with { IsRollbackDefault = infersRollback && command.Rollback is null };
-        command = KubeCommandReader.ReadInto(FileEditReader.ReadInto(InteractiveCommandRules.AddConfirmations(command), body), body);
+        command = FileEditReader.ReadInto(InteractiveCommandRules.AddConfirmations(command), body);
         if (command is { Cwd: not null, Hosts.IsEmpty: true }) body.Fail("cwd", "requires 'hosts'");
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");
-        return FileCopyRequestReader.AddCopy(body, SqlSecretsReader.ReadInto(command, body));
+        return KubeCommandReader.ReadInto(FileCopyRequestReader.AddCopy(body, SqlSecretsReader.ReadInto(command, body)), body);
     }
 
     private async Task StartCommandAsync(HttpContext context, Func<HttpContext, bool, ValueTask<CommandParent?>> findParent)
@@ -243,9 +243,8 @@ internal sealed partial class AdHocCommandEndpoints(
         // In a notebook's block, a mask is a placeholder that gets its value later.
         if (request.BlockId is null)
             refusal ??= CommandMaskValidator.CheckForMasks(command, redaction) ?? InteractiveCommandRules.Check(command);
-        if (!format.Supports(FormatFeature.FileCopies) && command.GetAllCommands().Any(c => c.Copy is not null))
-            refusal ??= FileCopyService.UpgradeRefusal;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
+        refusal ??= FileCopyRequestReader.CheckCaller(command, actor, format);
         refusal ??= await KubeSecretValidator.CheckAsync(actor, command, copies, context.RequestAborted);
         // A client previews an upload before it sends the content.
         if (!isPreview)

@@ -2,8 +2,8 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>The transfer of one file between the requester and a step's hosts. The content never appears in plans or events.</summary>
-/// <param name="Path">The file's absolute path on the hosts.</param>
+/// <summary>The transfer of one file between the requester and a step's hosts or pod. The content never appears in plans or events.</summary>
+/// <param name="Path">The file's absolute path on the hosts, or its path in the pod.</param>
 /// <param name="Upload">The content to write there. Null for a download.</param>
 [GenerateSerializer, Alias("cavra.file-copy"), Immutable]
 public sealed record FileCopy(string Path, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] UploadedFile? Upload = null)
@@ -20,6 +20,20 @@ public sealed record FileCopy(string Path, [property: JsonIgnore(Condition = Jso
 
     /// <summary>The number of the chunk that completes a download. It holds the SHA-256 hash, a space and the size, as text.</summary>
     public const int SummaryChunk = MaxChunks + 1;
+
+    /// <summary>The path of a download that is the output of its step's command.</summary>
+    public const string OutputPath = "/dev/stdout";
+
+    /// <summary>The pod that has the file. Omitted for hosts.</summary>
+    [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Pod { get; init; }
+
+    /// <summary>The pod's container. Omitted for the default one.</summary>
+    [Id(901), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Container { get; init; }
+
+    /// <summary>Whether the download is the output of a command in a cluster, instead of a file.</summary>
+    [Id(902), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsOutput { get; init; }
+
+    [JsonIgnore] public bool NeedsCluster => Pod is not null || IsOutput;
 
     public static int CountChunks(long size) => (int)((size + ChunkBytes - 1) / ChunkBytes);
 }

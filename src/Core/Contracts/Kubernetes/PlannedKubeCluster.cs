@@ -86,5 +86,16 @@ public sealed record PlannedKubeCluster
     [Id(783), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool DeletesReplica { get; init; }
 
+    /// <summary>Whether the command only reads, but includes Secrets or the values of a Helm release.</summary>
+    [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ReadsSecrets { get; init; }
+
+    /// <summary>Whether the command only deletes pods, which needs one approval if all of them have ended.</summary>
+    [Id(901), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DeletesPods { get; init; }
+
+    /// <summary>Whether the command is a read that the proxy of a read-only step would refuse.</summary>
+    [JsonIgnore] public bool IsPrivilegedRead => ReadsPod || ReadsSecrets;
+
     public StepTarget ToStepTarget() => new(TargetKindNames.Cluster, Name, Labels, () => this);
 }

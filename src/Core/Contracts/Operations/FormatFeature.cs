@@ -166,10 +166,15 @@ public static class FormatFeature
 
     // Level 12, after release 1.2.0.
     public const int AddedProbeArguments = FormatLevel.Twelfth;
+    public const int ClusterTransfers = FormatLevel.Twelfth;
+    public const int EndedPodDeletions = FormatLevel.Twelfth;
     public const int GitResetsAndSubmodules = FormatLevel.Twelfth;
+    public const int NamespaceLocks = FormatLevel.Twelfth;
     public const int PullChecks = FormatLevel.Twelfth;
     public const int RepeatedOccurrences = FormatLevel.Twelfth;
+    public const int SecretReads = FormatLevel.Twelfth;
     public const int SharedTargetField = FormatLevel.Twelfth;
+    public const int SharedUndoObjects = FormatLevel.Twelfth;
     public const int SqlSecrets = FormatLevel.Twelfth;
     public const int UndoOfDiscardedGitChanges = FormatLevel.Twelfth;
 }

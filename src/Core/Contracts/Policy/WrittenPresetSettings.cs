@@ -14,6 +14,9 @@ public static class WrittenPresetSettings
     public const string PodReads = "pod_reads";
     public const string ReplicaDeletions = "replica_deletions";
 
+    /// <summary>Needs format level 12.</summary>
+    public const string EndedPodDeletions = "ended_pod_deletions";
+
     /// <summary>Each setting with the value that is written.</summary>
     public static ImmutableArray<(string Name, string Value)> All { get; } =
     [
@@ -27,6 +30,7 @@ public static class WrittenPresetSettings
         (RunbookFailures, "as_written"),
         (PodReads, "grant"),
         (ReplicaDeletions, "one_approval"),
+        (EndedPodDeletions, "one_approval"),
     ];
 
     /// <summary>The policy that choosing <c>team</c> gives a new tenant.</summary>

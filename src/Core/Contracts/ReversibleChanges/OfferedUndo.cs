@@ -15,6 +15,9 @@ public sealed record OfferedUndo(Reversal Reversal, int LifetimeSeconds);
 [GenerateSerializer, Alias("cavra.change-findings"), Immutable]
 public sealed record ChangeFindings
 {
+    /// <summary>A change that touches more namespaces locks its cluster.</summary>
+    public const int MaxNamespaces = 100;
+
     /// <summary>Whether an undo can restore any of the changes.</summary>
     [Id(0), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool HasSaved { get; init; }
 
@@ -29,4 +32,10 @@ public sealed record ChangeFindings
 
     /// <summary>Whether the pod that the command deletes belongs to a Deployment with another ready replica.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsSpareReplica { get; init; }
+
+    /// <summary>Whether everything that the command deletes is a pod that has already ended.</summary>
+    [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool HasOnlyEndedPods { get; init; }
+
+    /// <summary>The only namespaces that the dry run has touched. Omitted if the command may change anything in its cluster.</summary>
+    [Id(901), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> Namespaces { get; init; }
 }

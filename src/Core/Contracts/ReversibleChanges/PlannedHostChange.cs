@@ -105,8 +105,11 @@ public sealed record HostChangeScope(string RunKey)
     /// <summary>Whether the command runs even if its target cannot save what it changes.</summary>
     [Id(300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool CanRunUnsaved { get; init; }
 
-    /// <summary>Whether two people have approved a pod's deletion, so that it needs no spare replica.</summary>
+    /// <summary>Whether two people have approved a pod's deletion, so that it need not have ended or have a spare replica.</summary>
     [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool CanDeleteLastReplica { get; init; }
+
+    /// <summary>The namespaces that the run has locked instead of the step's cluster. The step can change nothing outside them.</summary>
+    [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> LockedNamespaces { get; init; }
 
     /// <summary>Whether approvers were told that a person can undo the command, although no rollback would.</summary>
     [Id(740), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsUndoOffered { get; init; }

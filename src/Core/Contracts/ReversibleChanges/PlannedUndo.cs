@@ -41,6 +41,9 @@ public sealed record PlannedUndo(SessionId Run, string RunKey, ImmutableArray<in
     /// </summary>
     [Id(521), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public SessionId? EarlierUndo { get; init; }
 
+    /// <summary>The Kubernetes objects that the change of <see cref="EarlierUndo"/> has touched too. Default: any object.</summary>
+    [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> SharedObjects { get; init; }
+
     /// <summary>
     /// The steps, as <c>RUN/STEP</c>, whose <see cref="ChangeFindings.Kept"/> objects the requester has selected. It is the default only if no
     /// step has an offered undo, because an older worker would delete those objects too.

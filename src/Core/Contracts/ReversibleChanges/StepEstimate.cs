@@ -18,6 +18,9 @@ public sealed record StepEstimate
     /// <summary>How long one estimate can take. An approval request starts no further estimate after this time.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
+    /// <summary>How long the estimate of a Kubernetes step can take, if each of its changes is tried within <see cref="Timeout"/>.</summary>
+    public static readonly TimeSpan ClusterTimeout = TimeSpan.FromMinutes(3);
+
     /// <summary>The inspected step.</summary>
     [Id(0)] public required int StepNumber { get; init; }
 

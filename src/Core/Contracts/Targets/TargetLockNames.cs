@@ -20,6 +20,8 @@ public static class TargetLockNames
         ? [ClusterPrefix + cluster.Name]
         : cluster.WriteNamespaces.Select(name => $"{ClusterPrefix}{cluster.Name}/{name}");
 
+    public static string ForScope(string target, string scope) => $"{target}/{scope}";
+
     /// <summary>Returns whether the lock is of a kind that has scopes, so that it can conflict with a lock of another name.</summary>
     public static bool HasScopes(string target) => target.StartsWith(ClusterPrefix, StringComparison.Ordinal);
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.Accounts;
 using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -102,7 +103,8 @@ public static class ServiceAccountRules
 
     /// <summary>Returns the first step that may change something, by its command or by its rollback. Returns null for a read.</summary>
     public static PlannedStep? FindUnprovenStep(SessionPlan plan) =>
-        plan.Steps.FirstOrDefault(step => step is { Omitted: null } and not { IsProvenReadOnly: true, Rollback: null });
+        plan.Steps.FirstOrDefault(step =>
+            step.Omitted is null && (step is not { IsProvenReadOnly: true, Rollback: null } || KubeStepRules.ReadsSecrets(step)));
 
     /// <summary>Returns the budget for reads of a new account, or null if the account has no budget.</summary>
     public static int? GetDefaultReadsPerDay(ServiceAccount account)

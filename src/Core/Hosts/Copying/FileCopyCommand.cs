@@ -17,25 +17,60 @@ public static class FileCopyCommand
     /// <summary>Completes a request. An upload gets an automatic rollback, unless it declines one or its path rules that out.</summary>
     public static AdHocCommand AddCopy(AdHocCommand command, FileCopy copy)
     {
+        if (copy.IsOutput)
+            return command with { Copy = copy };
+
         command = command with { Copy = copy, Text = ShellQuoting.FormatCommand(ListArguments(copy)), Timeout = command.Timeout ?? DefaultTimeout };
         if (copy.Upload is null || command is not { Rollback: null, NoRollback: null })
             return command;
+        if (copy.Pod is not null)
+            return command with { NoRollback = "Cavra does not save the files of a container" };
+
         return AccessFiles.IsProtectedDespiteGuard(copy.Path)
             ? command with { NoRollback = $"the file {HostPaths.ProtectedReason}" }
             : command with { Rollback = AdHocCommand.AutoRollback, IsRollbackDefault = true };
     }
 
-    internal static string FormatTitle(FileCopy copy) => copy.Upload is { } file ? $"upload {file.Name} to {copy.Path}" : $"download {copy.Path}";
+    /// <summary>Returns the call that enters the pod of a transfer, up to its <c>--</c>.</summary>
+    public static ImmutableArray<string> ListExecArguments(FileCopy copy) =>
+        copy.Container is { } container ? ["kubectl", "exec", copy.Pod!, "-c", container] : ["kubectl", "exec", copy.Pod!];
+
+    internal static string FormatTitle(FileCopy copy, string command)
+    {
+        if (copy.IsOutput)
+            return $"save to the requester's file: {command}";
+
+        var place = copy.Pod is null ? copy.Path : $"{copy.Pod}:{copy.Path}";
+        return copy.Upload is { } file ? $"upload {file.Name} to {place}" : $"download {place}";
+    }
 
     /// <summary>Returns the field that approvals and evidence show.</summary>
-    internal static NamedValue Describe(FileCopy copy) => copy.Upload is { } file
-        ? new("upload", FormattableString.Invariant($"{file.Name}, {file.Size} bytes, mode {file.Mode} if new, SHA-256 {file.Sha256}"))
-        : new("download", "an exact copy for the requester only, in which secrets are not masked");
+    internal static NamedValue Describe(FileCopy copy)
+    {
+        if (copy.IsOutput)
+            return new("download", "the requester saves the output to a local file, with the values of Secrets unmasked");
+        if (copy.Upload is not { } file)
+            return new("download", "an exact copy for the requester only, in which secrets are not masked");
 
-    internal static ImmutableArray<string> FormatForDigest(FileCopy copy) => copy.Upload is { } file
-        ? [copy.Path, file.Id, file.Name, file.Size.ToString(CultureInfo.InvariantCulture), file.Sha256, file.Mode]
-        : [copy.Path];
+        var mode = copy.Pod is null ? $"mode {file.Mode} if new" : $"mode {file.Mode}";
+        return new("upload", FormattableString.Invariant($"{file.Name}, {file.Size} bytes, {mode}, SHA-256 {file.Sha256}"));
+    }
 
-    internal static ImmutableArray<string> ListArguments(FileCopy copy) =>
-        copy.Upload is { } file ? ["cp", "-T", file.SourcePath, copy.Path] : ["cat", copy.Path];
+    internal static ImmutableArray<string> FormatForDigest(FileCopy copy)
+    {
+        ImmutableArray<string> values = copy.Upload is { } file
+            ? [copy.Path, file.Id, file.Name, file.Size.ToString(CultureInfo.InvariantCulture), file.Sha256, file.Mode]
+            : [copy.Path];
+        return copy.NeedsCluster ? [.. values, copy.IsOutput ? "output" : "pod", copy.Pod ?? "", copy.Container ?? ""] : values;
+    }
+
+    internal static ImmutableArray<string> ListArguments(FileCopy copy)
+    {
+        if (copy.Pod is null)
+            return copy.Upload is null ? ["cat", copy.Path] : ["cp", "-T", copy.Upload.SourcePath, copy.Path];
+
+        var path = copy.Path.StartsWith('-') ? "./" + copy.Path : copy.Path;
+        ImmutableArray<string> inner = copy.Upload is { } file ? ["cp", file.SourcePath, path] : ["cat", path];
+        return [.. ListExecArguments(copy), "--", .. inner];
+    }
 }

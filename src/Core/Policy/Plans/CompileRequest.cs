@@ -2,6 +2,7 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Digests;
 using Cavra.Actors.Grants;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Requirements;
@@ -117,6 +118,9 @@ public sealed record CompileRequest : PlanningRequest
     internal override bool IsEmergency => Emergency is not null;
 
     internal override bool CanDeleteReplicaAlone => Policy.GetApprovalSettings(Profile).CanDeleteReplicaAlone && !IsEmergency;
+
+    internal override bool CanDeleteEndedPodsAlone =>
+        Policy.GetApprovalSettings(Profile).CanDeleteEndedPodsAlone && !IsEmergency && Supports(FormatFeature.EndedPodDeletions);
 
     internal override ImmutableArray<DeclaredTool> Tools => Policy.Tools;
 

@@ -51,7 +51,8 @@ internal sealed class StepDecider(
             Destructive = destructive,
             IsProvenReadOnly = planned.IsProvenReadOnly || HasNoEffect(planned, request),
             EnforceReadOnly = planned.EnforceReadOnly
-                || (planned is { IsProvenReadOnly: true, Cluster: not { ReadsPod: true } } && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
+                || (planned is { IsProvenReadOnly: true, Cluster: not { IsPrivilegedRead: true } }
+                    && ReadOnlyStepEnforcer.HasAnythingToRestrict(planned)),
             Decision = HideShellValues(planned, AddDenial(decision, planned.Number)),
             RollbackDecision = planned.Rollback is { Automatic: true }
                 ? AutomaticRollbackRule.Evaluate(planned, TargetKinds.Get<IUndoRules>(step), request)

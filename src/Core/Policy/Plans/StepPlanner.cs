@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy.Plans;
 
@@ -92,11 +93,16 @@ internal sealed class StepPlanner
         if (isPlainRead || !step.Lock || TargetKinds.DescribeAccess(planned).Locks.ToList() is not [_, ..] locks)
             return planned;
 
+        ImmutableArray<string> targets = [.. planned.Targets.Union(locks, StringComparer.Ordinal)];
+
+        // A run can narrow a lock to the scopes that a dry run has touched, but not one that an author has declared.
+        var isDeclared = planned.Undo is null && _request.Supports(FormatFeature.NamespaceLocks)
+            && locks.Exists(name => TargetLockNames.HasScopes(name) && planned.Targets.Contains(name));
         return planned with
         {
-            Targets = [.. planned.Targets.Union(locks, StringComparer.Ordinal)],
+            Targets = targets,
             // An action budget is counted under the locks.
-            LockedTargets = planned is { IsProvenReadOnly: true, ActionBudget: null } ? planned.Targets : default,
+            LockedTargets = planned is { IsProvenReadOnly: true, ActionBudget: null } ? planned.Targets : isDeclared ? targets : default,
         };
     }
 

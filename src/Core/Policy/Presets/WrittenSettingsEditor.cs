@@ -79,6 +79,7 @@ public static class WrittenSettingsEditor
 
     private static bool IsReadable(string name, int formatLevel) => name switch
     {
+        WrittenPresetSettings.EndedPodDeletions => formatLevel >= FormatFeature.EndedPodDeletions,
         WrittenPresetSettings.RunbookFailures or WrittenPresetSettings.PodReads or WrittenPresetSettings.ReplicaDeletions or "on_call_reads" =>
             formatLevel >= FormatFeature.FailureAndPodSettings,
         WrittenPresetSettings.RootLogins or "read_grant_scope" or "source_and_socat" or "slack_approvals" =>

@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy.Databases;
+using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Sessions;
 
@@ -35,7 +36,7 @@ public static class DecisionStrictnessComparer
 
     internal static bool IsUnknownOrSensitive(RuleHit rule) =>
         rule.Id is UnknownProgramRule.RuleId or SensitiveReadRule.CredentialRuleId or SensitiveReadRule.DatabaseRuleId
-            or RowPreviewRule.FunctionRuleId or FileCopyRule.DownloadRuleId;
+            or RowPreviewRule.FunctionRuleId or FileCopyRule.DownloadRuleId or KubeApprovalRules.SecretRuleId;
 
     /// <summary>
     /// Returns whether a step or its rollback runs as a user other than the login user of its hosts. Such a step must be approved before it

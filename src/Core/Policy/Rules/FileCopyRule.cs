@@ -14,7 +14,10 @@ internal static class FileCopyRule
     {
         if (question.Copy is not { Upload: not null } copy || !rule.Programs.Contains("(write)"))
             return null;
-        var write = question with { Command = new() { Argv = [$": > {ShellQuoting.Quote(copy.Path)}"], Shell = true } };
+        // In a pod, the path may be a directory.
+        string[] paths = copy.Pod is null ? [copy.Path] : [copy.Path, $"{copy.Path.TrimEnd('/')}/{copy.Upload.Name}"];
+        var script = string.Join('\n', paths.Select(path => $": > {ShellQuoting.Quote(path)}"));
+        var write = question with { Command = new() { Argv = [script], Shell = true } };
         return CommandRuleMatcher.FindMatch(rule, write, write.AnalyzeCommand());
     }
 }

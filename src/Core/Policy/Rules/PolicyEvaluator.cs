@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Policy.Databases;
+using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.Kubernetes;
@@ -82,6 +83,7 @@ public static class PolicyEvaluator
             hits.Add((RuleEffect.Approval, FileCopyRule.Download));
         if (RowPreviewRule.FindUnknownFunction(question) is { } unknownFunction)
             hits.Add((RuleEffect.Approval, unknownFunction));
+        KubeApprovalRules.Apply(hits, question, data);
         return BuildDecision(question.Profile, data, hits);
     }
 
@@ -107,10 +109,8 @@ public static class PolicyEvaluator
         _ => "The step cannot be rolled back.",
     };
 
-    /// <summary>The run asks a second person after all if the deleted pod has no ready replica, and the worker checks that again.</summary>
-    private static bool IsWaived(CommandRule rule, PolicyQuestion question, PolicyData data) => RowPreviewRule.IsWaived(rule, question)
-        || (question.Cluster is { DeletesReplica: true } && rule is { Id: "destructive.orchestrators", IsFromPreset: true }
-            && data.GetApprovalSettings(question.Profile).CanDeleteReplicaAlone && KubeCommandText.FindDeletedPod(question.Command) is not null);
+    private static bool IsWaived(CommandRule rule, PolicyQuestion question, PolicyData data) =>
+        RowPreviewRule.IsWaived(rule, question) || KubeApprovalRules.IsWaived(rule, question, data);
 
     /// <summary>
     /// Formats the reason for a matched rule. A denial also names the rule's file and line so that an administrator can change it.

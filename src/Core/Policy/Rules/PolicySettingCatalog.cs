@@ -47,6 +47,8 @@ public static class PolicySettingCatalog
             s => s.ShouldOfferPodGrants, (s, value) => s with { ShouldOfferPodGrants = value }),
         new(WrittenPresetSettings.ReplicaDeletions, "two_approvals", "one_approval", "What deleting a pod needs if another replica is ready.",
             s => s.CanDeleteReplicaAlone, (s, value) => s with { CanDeleteReplicaAlone = value }),
+        new(WrittenPresetSettings.EndedPodDeletions, "two_approvals", "one_approval", "What deleting pods needs if all of them have ended.",
+            s => s.CanDeleteEndedPodsAlone, (s, value) => s with { CanDeleteEndedPodsAlone = value }),
     ];
 
     internal static ObjectShape Shape { get; } = new("Overrides single settings of the preset. Requires a preset.",

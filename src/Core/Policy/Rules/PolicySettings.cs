@@ -30,6 +30,9 @@ public sealed record PolicySettings
     /// <summary>Whether one approval is enough to delete a pod whose Deployment has another ready replica.</summary>
     public bool CanDeleteReplicaAlone { get; init; }
 
+    /// <summary>Whether one approval is enough to delete pods that have all ended.</summary>
+    public bool CanDeleteEndedPodsAlone { get; init; }
+
     /// <summary>Whether a person who is on call needs no approval for the reads that a grant can cover. Only servers apply this setting.</summary>
     public bool GrantsReadsOnCall { get; init; }
 

@@ -66,7 +66,7 @@ public static class StepEffectAnalyzer
     {
         { Irreversible: true } or { Undo: not null, IsDryRun: false } => EffectAction.Change,
         { Ask: not null } => EffectAction.Unknown,
-        { IsProvenReadOnly: true } or { EnforceReadOnly: true } => EffectAction.Read,
+        { IsProvenReadOnly: true } or { EnforceReadOnly: true } or { Copy: { Pod: not null, Upload: null } } => EffectAction.Read,
         { Rollback: not null } or { Destructive: true } => EffectAction.Change,
         _ when step.IsDryRun || GetFacts(step, connector).AppearsReadOnly => EffectAction.Unknown,
         _ => EffectAction.Change,

@@ -38,6 +38,9 @@ public static class AdHocRunbookBuilder
         if (placeholder is not null)
             return FailValidation("command",
                 $"{placeholder} is a placeholder. Replace it with a value. If you meant a redirection, add a space after the operator.", out refusal);
+        if (command.GetAllCommands().Any(each => each is { Copy.NeedsCluster: true, Cluster: null }))
+            return FailValidation("cluster", "is required to copy a pod's file or to save a Secret", out refusal);
+
         var loaded = RunbookLoader.Load(BuildRunbookJson(command, formatLevel), RunbookFormat.Json);
         if (loaded.Runbook is { } runbook)
             return CompleteSteps(runbook, command, formatLevel, out refusal);
@@ -64,7 +67,7 @@ public static class AdHocRunbookBuilder
                 TestsHost = request.TestsHost && formatLevel >= FormatFeature.HostTests,
             };
             if (command.Copy is { } copy)
-                step = step with { Copy = copy, Command = new() { Argv = FileCopyCommand.ListArguments(copy) } };
+                step = step with { Copy = copy, Command = copy.IsOutput ? step.Command : new() { Argv = FileCopyCommand.ListArguments(copy) } };
             return lines.AddState(step, command);
         }).ToImmutableArray();
         refusal = lines.Problem is { } problem ? Refusal.Create(ApiError.StateNotKept, problem) : null;
@@ -197,7 +200,7 @@ public static class AdHocRunbookBuilder
         return line is [.., not '\\', ';'] ? line : line + ";";
     }
 
-    private static string GetTitleText(AdHocCommand command) => command.Copy is { } copy ? FileCopyCommand.FormatTitle(copy)
+    private static string GetTitleText(AdHocCommand command) => command.Copy is { } copy ? FileCopyCommand.FormatTitle(copy, command.Text)
         : Kubernetes.KubeCommandText.FormatEditTitle(command.Text) ?? JoinSqlLines(command);
 
     // In SQL, a line break does not end a statement. It does end a comment, and what follows must not look commented out.

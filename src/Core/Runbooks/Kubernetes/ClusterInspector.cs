@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
 
@@ -11,7 +12,7 @@ internal sealed class ClusterInspector : IInspector
     private static readonly string[] InspectedVerbs =
     [
         "annotate", "apply", "autoscale", "cordon", "create", "delete", "drain", "expose", "label", "patch", "replace", "rollout", "scale", "set",
-        "taint", "uncordon",
+        "taint", "uncordon", "debug", "run",
     ];
 
     private static readonly string[] InspectedHelmVerbs = ["install", "upgrade", "rollback", "uninstall"];
@@ -51,9 +52,17 @@ internal sealed class ClusterInspector : IInspector
     /// <summary>Other programs may only prepare the input of a change.</summary>
     private static bool CanDryRun(StepCommand command)
     {
+        // A dry run starts no container, so what would run in one does not matter.
+        command = KubeCommandText.Rewrite(command, RemoveContainerCommands) ?? command;
         if (KubeEditFinder.ListCalls(command) is not { } calls)
             return false;
-        return calls.Exists(IsInspected) && calls.TrueForAll(call => IsInspected(call) || call.AppearsReadOnly);
+        return calls.Exists(IsInspected) && calls.TrueForAll(call => IsInspected(call) || KubeEditFinder.IsPreparation(call));
+    }
+
+    private static void RemoveContainerCommands(TypedLine line, TextEdits edits)
+    {
+        foreach (var call in KubeCall.FindAll(line).Where(call => call is { Verb: "run" or "debug", Command: [_, ..], IsLiteral: true }))
+            edits.Remove(call.Command[0].Start, call.Command[^1].End);
     }
 
     private static bool IsInspected(AnalyzedCommand call)

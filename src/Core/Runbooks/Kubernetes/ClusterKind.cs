@@ -13,6 +13,9 @@ internal sealed class ClusterKind : ITargetKind
 {
     private const string RuleId = TargetChange.RulePrefix + "cluster-changed";
 
+    private const string UnsavableOutput =
+        "Output is saved unmasked only if its command reads Secrets and does nothing else, and not in an emergency or a read-only run.";
+
     public string Name => TargetKindNames.Cluster;
 
     public ImmutableArray<object> Rules { get; } =
@@ -35,7 +38,10 @@ internal sealed class ClusterKind : ITargetKind
         planned = planned with { Cluster = cluster };
         if (step.TypedOptions is null || !context.Request.Supports(FormatFeature.TypedKubernetesOptions))
             return planned;
-        return MarkTyped(planned, context.Request);
+        planned = MarkTyped(planned, context.Request);
+        if (planned is { Copy.IsOutput: true, Cluster.ReadsSecrets: false })
+            StepClusterResolver.GetProblems(context).Set(planned.Number, UnsavableOutput);
+        return planned;
     }
 
     public TargetAccess DescribeAccess(PlannedStep step)
@@ -43,7 +49,7 @@ internal sealed class ClusterKind : ITargetKind
         var cluster = step.Cluster!;
         return new()
         {
-            Locks = step.EnforceReadOnly ? [] : TargetLockNames.ForCluster(cluster),
+            Locks = step is { EnforceReadOnly: true } or { Copy.Upload: null } ? [] : TargetLockNames.ForCluster(cluster),
             Logins = StepFieldSchemas.ToArrayOrEmpty(cluster.Credential),
             Destinations = [new(cluster.ToStepTarget().DisplayName, cluster.NetworkSegment, IsIdentified: true)],
             Capabilities = ListCapabilities(step, cluster),
@@ -94,9 +100,22 @@ internal sealed class ClusterKind : ITargetKind
     private static PlannedStep MarkTyped(PlannedStep step, PlanningRequest request)
     {
         var isPlain = step is { IsDryRun: false, Rollback: null, Terminal: null };
-        var readsPod = isPlain && !request.IsReadOnly && request.IsGrantablePodRead(step);
-        var deletesReplica = isPlain && request.CanDeleteReplicaAlone && KubeCommandText.FindDeletedPod(step.Command) is not null;
-        var cluster = step.Cluster! with { IsTyped = true, ReadsPod = readsPod, DeletesReplica = deletesReplica };
-        return step with { Cluster = cluster, IsProvenReadOnly = readsPod };
+        var mayAsk = isPlain && !request.IsReadOnly;
+        var cluster = step.Cluster! with
+        {
+            IsTyped = true,
+            ReadsPod = mayAsk && step.Copy is null && request.IsGrantablePodRead(step),
+            ReadsSecrets = mayAsk && request.Supports(FormatFeature.SecretReads) && !request.IsEmergency && IsSecretRead(step, request),
+            DeletesReplica = isPlain && request.CanDeleteReplicaAlone && KubeCommandText.FindDeletedPod(step.Command) is not null,
+            DeletesPods = isPlain && request.CanDeleteEndedPodsAlone && KubeEditFinder.DeletesOnlyPods(step.Command),
+        };
+        return step with { Cluster = cluster, IsProvenReadOnly = cluster.IsPrivilegedRead };
+    }
+
+    private static bool IsSecretRead(PlannedStep step, PlanningRequest request)
+    {
+        return SecretReadFinder.ReplaceReads(step.Command) is { } harmless
+            && request.HasNoSideEffects(step with { Command = harmless, Copy = null })
+            && !request.HasNoSideEffects(step);
     }
 }

@@ -24,7 +24,8 @@ internal sealed class ClusterStepPlanner : ITypedCommandRules, IChangePlanner
         planned = KubeStepConfiner.Confine(planned, context);
         var lifetime = (int)context.Request.SavedCopyLifetime.TotalSeconds;
         var isTypedChange = planned is { Cluster.IsTyped: true, Rollback: null, IsProvenReadOnly: false, EnforceReadOnly: false };
-        if (!isTypedChange || lifetime == 0 || step.TypedOptions!.DeclinesUndo)
+        var hasNothingToSave = planned is { Copy: not null } or { Cluster.DeletesPods: true };
+        if (!isTypedChange || hasNothingToSave || lifetime == 0 || step.TypedOptions!.DeclinesUndo)
             return planned;
         var reversal = KubeUndoForecast.ForOffer(planned.Command);
         return reversal == Reversal.None ? planned : planned with { OfferedUndo = new(reversal, lifetime) };

@@ -7,16 +7,22 @@ namespace Cavra.Actors.Runbooks.Kubernetes;
 /// <summary>Refuses typed commands for a cluster that could only hang or fail, in the same way for every client.</summary>
 public static class KubeCommandRules
 {
+    private const string CopyAdvice = "`kubectl cp` would use the worker's files. `cavra do` and `cavra shell` use yours, if it is alone on its "
+        + "line. In the API, use `upload` or `download` with `pod`.";
+
     public static Refusal? Check(AdHocCommand request)
     {
         var commands = request.GetAllCommands().Where(command => command is { Hosts.IsDefaultOrEmpty: true, Database: null }).ToList();
-        var canCreateFiles = commands.Exists(command => CanCreateFiles(command.Text));
+        var onlyCopies = commands is [var only] && KubeCall.ParsePlain(only.Text) is { Verb: "cp" };
+        var canCreateFiles = !onlyCopies && commands.Exists(command => CanCreateFiles(command.Text));
         foreach (var command in commands.Where(command => !command.Text.StartsWith("#!", StringComparison.Ordinal)))
         {
             foreach (var call in KubeCall.FindAll(new(command.Text)).Where(call => !call.Has("-h", "--help")))
             {
                 if (FindTerminalAdvice(call, command.Text) is { } advice)
                     return Refusal.Create(ApiError.NeedsTerminal, $"{call.Call.Program} {call.Verb} needs a terminal, so nothing was sent. {advice}");
+                if (onlyCopies && request.Block is null && !call.IsHelm)
+                    return Refusal.Create(ApiError.NoSuchFile, CopyAdvice);
                 if (FindStateAdvice(call, command.Text) is { } lost)
                     return Refusal.Create(ApiError.StateNotKept, lost);
                 if (!canCreateFiles && KubeFileFinder.Find(call).FirstOrDefault(file => !file.Path.StartsWith('/')) is { } missing)

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.Kubernetes;
@@ -45,28 +46,41 @@ public static class KubeCommandText
         return patch.Start == end + Type.Length && patch.Last.End == text.Length ? text[..end] + " ..." : null;
     }
 
+    /// <summary>Returns whether the command is a script that can take another path than its dry run, or has its own answer to an error.</summary>
+    public static bool MayBranch(StepCommand command) => command.Shell && BranchRegex.IsMatch(command.Argv[0]);
+
     /// <summary>Returns the command without its waits, because a dry run makes nothing happen that they could wait for.</summary>
-    internal static StepCommand RemoveWaits(StepCommand command)
+    internal static StepCommand RemoveWaits(StepCommand command) => Rewrite(command, RemoveWaits) ?? command;
+
+    /// <summary>Returns the edited command, or null if no edit has changed it.</summary>
+    internal static StepCommand? Rewrite(StepCommand command, Action<TypedLine, TextEdits> edit)
     {
         var text = Format(command);
-        var line = new TypedLine(text);
         var edits = new TextEdits(text);
-        var calls = KubeCall.FindAll(line);
-        foreach (var call in calls.Where(IsWait).Select(call => call.Call).Concat(line.Calls.Where(call => call.Program == "sleep")))
-            edits.Replace(call.Words[0].Start, call.Words[^1].End, "true");
-        foreach (var option in calls.Where(call => call.IsHelm).SelectMany(call => call.Options))
-        {
-            if (option.Name is "--wait" or "--wait-for-jobs" or "--atomic" or "--rollback-on-failure")
-                edits.Remove(option.Start, option.Last.End);
-        }
-
+        edit(new(text), edits);
         var edited = edits.Apply();
         if (edited == text)
-            return command;
+            return null;
         return command with { Argv = command.Shell ? command.Argv.SetItem(0, edited) : [.. PlainCommandParser.Parse(edited) ?? ["true"]] };
     }
 
     public static string Format(StepCommand command) => command.Shell ? command.Argv[0] : string.Join(' ', command.Argv.Select(ShellQuoting.Quote));
+
+    private static BoundedRegex BranchRegex => field ??= new(
+        @"\|\||(^|[\s;&(])(if|case|while|until)\s", RegexOptions.ExplicitCapture, limitMs: 2000);
+
+    private static void RemoveWaits(TypedLine line, TextEdits edits)
+    {
+        var calls = KubeCall.FindAll(line);
+        foreach (var call in calls.Where(IsWait).Select(call => call.Call).Concat(line.Calls.Where(call => call.Program == "sleep")))
+            edits.Replace(call.Words[0].Start, call.Words[^1].End, "true");
+        foreach (var option in calls.SelectMany(call => call.Options.Where(option => MakesCallWait(call, option.Name))))
+            edits.Remove(option.Start, option.Last.End);
+    }
+
+    private static bool MakesCallWait(KubeCall call, string option) => call.IsHelm
+        ? option is "--wait" or "--wait-for-jobs" or "--atomic" or "--rollback-on-failure"
+        : call.Verb is "run" or "debug" && option is "-i" or "-t" or "-it" or "-ti" or "--stdin" or "--tty" or "--attach" or "--rm";
 
     private static bool IsWait(KubeCall call) =>
         !call.IsHelm && (call.Texts is ["wait" or "logs", ..] or ["rollout", "status", ..] || call.Has("-w", "--watch", "--watch-only"));

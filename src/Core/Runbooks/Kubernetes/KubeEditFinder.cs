@@ -29,6 +29,23 @@ internal static class KubeEditFinder
         return [.. edits.SelectMany(names => names)];
     }
 
+    /// <summary>Returns whether the command seems to do nothing but read, and delete pods. The worker's proxy holds it to that.</summary>
+    public static bool DeletesOnlyPods(StepCommand command)
+    {
+        if (ListCalls(command) is not { } calls)
+            return false;
+
+        var lists = calls.FindAll(call => call.Subcommand.Verb?.Text == "get");
+        var listsPods = lists.Count > 0 && lists.TrueForAll(call => call.Subcommand.Operands is [var type, ..] && NamesPods(type));
+        var changes = calls.FindAll(call => !IsPreparation(call));
+        return changes.Count > 0 && changes.TrueForAll(call => call is { Program: "kubectl" or "oc", Subcommand.Verb.Text: "delete" }
+            && !call.Arguments.Any(word => word.Text.Split('=')[0] is "-f" or "-k" or "--filename" or "--kustomize")
+            && (call.Subcommand.Operands is [{ Dynamic: false } type, ..] ? NamesPods(type) : listsPods));
+    }
+
+    /// <summary>Returns whether the call only reads, or starts other calls that are listed separately.</summary>
+    public static bool IsPreparation(AnalyzedCommand call) => call is { AppearsReadOnly: true } or { Path: "xargs" or "read" };
+
     /// <summary>Returns the names of the objects that the call edits, or nothing if it could have any other effect.</summary>
     public static List<string> FindEditedObjects(AnalyzedCommand call)
     {
@@ -43,6 +60,8 @@ internal static class KubeEditFinder
             return qualified.ConvertAll(text => text.Split('/')[^1]);
         return [.. operands.Skip(1)];
     }
+
+    private static bool NamesPods(ShellWord type) => type.Text.Split('/')[0] is "po" or "pod" or "pods";
 
     private static bool SelectsUnnamedObjects(ShellWord word) => word.Dynamic
         || word.Text is ['-', 'l' or 'f' or 'k', ..] or "--all"

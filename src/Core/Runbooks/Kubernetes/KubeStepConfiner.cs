@@ -15,8 +15,8 @@ internal static class KubeStepConfiner
     {
         if (planned.Cluster is not { } cluster || planned.Omitted is not null)
             return planned;
-        // The proxy of a read-only step opens no stream to a pod.
-        if (cluster.ReadsPod)
+        // The proxy of a read-only step opens no stream to a pod, and reads no Secret.
+        if (cluster.IsPrivilegedRead)
             return planned;
         if (planned.IsProvenReadOnly || context.Request.HasNoSideEffects(planned))
             return planned with { EnforceReadOnly = true };

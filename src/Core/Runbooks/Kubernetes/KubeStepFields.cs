@@ -85,5 +85,9 @@ internal static class KubeStepFields
             yield return "reads a pod";
         if (cluster.DeletesReplica)
             yield return "deletes a replica";
+        if (cluster.ReadsSecrets)
+            yield return "reads Secrets";
+        if (cluster.DeletesPods)
+            yield return "deletes pods";
     }
 }

@@ -68,6 +68,9 @@ public abstract record PlanningRequest
     /// <summary>Whether the policy lets one person approve the deletion of a spare replica.</summary>
     internal abstract bool CanDeleteReplicaAlone { get; }
 
+    /// <summary>Whether the policy lets one person approve the deletion of pods that have ended.</summary>
+    internal abstract bool CanDeleteEndedPodsAlone { get; }
+
     internal abstract ImmutableArray<DeclaredTool> Tools { get; }
 
     internal abstract IReadOnlySet<string> ShellBuiltins { get; }

@@ -29,6 +29,9 @@ internal sealed record CommandInvocation(StepExecution Step, StepOutputPump Pump
     /// <summary>Reads standard output to its end, which then appears nowhere else.</summary>
     internal Func<Stream, Task>? CaptureOutput { get; init; }
 
+    /// <summary>Whether standard error is not streamed, so that <see cref="ReplaceOutput"/> can decide whether to show it.</summary>
+    internal bool HoldsErrorOutput { get; init; }
+
     /// <summary>Whether standard output and standard error appear nowhere.</summary>
     internal bool HidesOutput { get; init; }
 

@@ -45,7 +45,7 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
             : invocation.CaptureOutput?.Invoke(outSource)
                 ?? running.HostOutputReader?.PumpOutputAsync(outSource, output, running, linkedCts.Token)
                 ?? PumpOutputAsync(step, progress ?? snapshots ?? outValues ?? outSource, output, pump);
-        var errorTask = invocation.HidesOutput ? DiscardAsync(errorSource) : pump.PumpStreamAsync(errorValues ?? errorSource, error);
+        var errorTask = PumpErrorsAsync(invocation, invocation.HidesOutput ? errorSource : errorValues ?? errorSource, error);
         await Task.WhenAll(outputTask, errorTask);
         var exit = await process.Completion;
         await WriteReplacementOutputAsync(invocation, exit, output, error);
@@ -90,6 +90,19 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         await DiscardAsync(source);
         if (hasOutput)
             await pump.WriteStatusAsync("this private output is withheld, because viewers can see a run with changes. Enter the line on its own\n");
+    }
+
+    private async Task PumpErrorsAsync(CommandInvocation invocation, Stream source, RedactingOutputDecoder error)
+    {
+        if (!invocation.HoldsErrorOutput)
+        {
+            await (invocation.HidesOutput ? DiscardAsync(source) : invocation.Pump.PumpStreamAsync(source, error));
+            return;
+        }
+
+        // The decoder still masks the text, and keeps its end.
+        await using var silent = new StepOutputPump((_, _) => ValueTask.CompletedTask, time, StepOutputPump.DefaultLimitBytes, CancellationToken.None);
+        await silent.PumpStreamAsync(source, error);
     }
 
     private static Task DiscardAsync(Stream stream) => stream.CopyToAsync(Stream.Null, CancellationToken.None);

@@ -5,23 +5,29 @@ using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Hosts.Commands;
+using Cavra.Actors.WorkerAgent.Kubernetes.Pods;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Copying;
 
-/// <summary>Streams a host's file to the server. The content reaches neither the step's output nor the worker's disk.</summary>
+/// <summary>Streams a file of a host or pod, or the output of a command, to the server. The content reaches neither the step's output nor the worker's disk.</summary>
 internal sealed class DownloadReceiver(CommandInvocation invocation, TimeProvider time)
 {
     private readonly TransferReporter _reporter = new(invocation, time);
     private string? _sha256;
     private string? _problem;
+    private long? _announcedSize;
 
     internal async Task<StepExecutionResult> RunAsync(
         Func<CommandInvocation, CancellationToken, Task<StepExecutionResult>> run, CancellationToken cancellationToken)
     {
-        if (invocation.Step.Planned!.Hosts.Length != 1)
+        if (invocation.Step.Planned is { Cluster: null, AllHosts.Length: not 1 })
             return StepExecutionResult.CreateNotRun(StepReason.ExpectationFailed, "a download needs exactly one host");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var result = await run(invocation with { CaptureOutput = output => ReceiveAsync(output, stop) }, stop.Token);
+        // A log can grow while it is copied.
+        if (result.Outcome == StepOutcome.Succeeded && IsFromPod && !(_reporter.Bytes >= _announcedSize))
+            _problem ??= "the transfer was interrupted, or the file has shrunk";
+
         if (_problem is not null)
         {
             var reason = cancellationToken.IsCancellationRequested ? StepReason.Cancelled : StepReason.ExpectationFailed;
@@ -31,10 +37,15 @@ internal sealed class DownloadReceiver(CommandInvocation invocation, TimeProvide
         return result.Outcome == StepOutcome.Succeeded ? result with { StdoutTail = await _reporter.CompleteAsync(_sha256!) } : result;
     }
 
+    private bool IsFromPod => invocation.Step.Planned!.Copy!.Pod is not null;
+
     private async Task ReceiveAsync(Stream output, CancellationTokenSource stop)
     {
         try
         {
+            if (IsFromPod && (_announcedSize = await PodCopyScript.ReadSizeAsync(output, stop.Token)) > FileCopy.MaxBytes)
+                throw new OrchestratorClientException(ApiError.FileTooLarge, "it is larger than 1 GiB. Compress or split it");
+
             await StoreAsync(output, stop.Token);
             // The exit code travels on the other stream, and can arrive although the connection is lost before the last content.
             if (output is RemoteOutputStream { HasStarted: true, IsPastEndMark: false })

@@ -18,10 +18,13 @@ internal sealed class TransferReporter(CommandInvocation invocation, TimeProvide
         if (time.GetElapsedTime(_reportedAt) < ProgressInterval)
             return;
         _reportedAt = time.GetTimestamp();
-        await invocation.Pump.WriteStatusAsync($"{invocation.Host!.Name}: {ArtifactUploader.FormatSize(Bytes)} transferred\n");
+        var source = invocation.Host?.Name ?? invocation.Step.Planned!.Copy!.Pod ?? "output";
+        await invocation.Pump.WriteStatusAsync($"{source}: {ArtifactUploader.FormatSize(Bytes)} transferred\n");
     }
 
     /// <summary>Returns the text that was written.</summary>
-    internal Task<string> CompleteAsync(string sha256) =>
-        invocation.WriteOutputAsync(FormattableString.Invariant($"{Bytes} bytes, SHA-256 {sha256}, {invocation.Step.Planned!.Copy!.Path}\n"));
+    /// <remarks>The size and the hash of a short Secret would let a reader of the output guess it.</remarks>
+    internal Task<string> CompleteAsync(string sha256) => invocation.WriteOutputAsync(invocation.Step.Kube is { Cluster.ReadsSecrets: true }
+        ? "the output is stored for the requester\n"
+        : FormattableString.Invariant($"{Bytes} bytes, SHA-256 {sha256}, {invocation.Step.Planned!.Copy!.Path}\n"));
 }

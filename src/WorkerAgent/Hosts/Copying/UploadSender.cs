@@ -7,7 +7,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Copying;
 
-/// <summary>Streams an upload from the server to <c>copy.sh</c> on one host, which discards a file that ends early.</summary>
+/// <summary>Streams an upload from the server to the script on one host or in a pod, which discards a file that ends early.</summary>
 internal sealed class UploadSender(CommandInvocation invocation, UploadedFile file, TimeProvider time)
 {
     private const int SetPipeSize = 1031;

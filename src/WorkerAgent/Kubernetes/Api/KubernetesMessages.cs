@@ -37,6 +37,9 @@ internal sealed record KubernetesResponse(int StatusCode, ReadOnlyMemory<byte> B
 
     internal bool IsSuccess => StatusCode is >= 200 and < 300;
 
+    /// <summary>Whether the API server's own validation has rejected the object. An admission webhook gives another reason.</summary>
+    internal bool IsInvalid => StatusCode is 400 or 422 && ParseObject().FindText("reason") is "Invalid" or "BadRequest";
+
     internal static KubernetesResponse FromJson(int statusCode, JsonNode body) => new(statusCode, Encoding.UTF8.GetBytes(body.ToJsonString()));
 
     /// <summary>Creates an error in the API server's own format.</summary>

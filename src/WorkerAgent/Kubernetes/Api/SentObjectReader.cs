@@ -28,6 +28,17 @@ internal static class SentObjectReader
         return sent;
     }
 
+    /// <summary>Returns the name of the object that a request creates, which is empty if the API server generates it.</summary>
+    internal static string ReadName(KubernetesRequest request)
+    {
+        if (request.Info.Name.Length > 0)
+            return request.Info.Name;
+
+        return (request.ContentType == DryRunEnforcer.ProtobufType
+            ? ProtobufMetadata.Read(request.Body.Span, ProtobufMetadata.Name)
+            : Read(request).FindText("metadata", "name")) ?? "";
+    }
+
     private static (string Name, string Type, bool IsList)? DescribeField(string message, long number) => (message, number) switch
     {
         ("TypeMeta", 1) => ("apiVersion", Text, false),

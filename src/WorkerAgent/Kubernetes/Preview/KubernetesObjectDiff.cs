@@ -52,6 +52,18 @@ internal sealed class KubernetesObjectDiff
         return names.Distinct(StringComparer.Ordinal).Count() == items.Count ? names : null;
     }
 
+    private static bool HaveSameObjectNames(JsonArray before, JsonArray after) => before.Count == after.Count && before.Zip(after)
+        .All(pair => pair.First.FindText("metadata", "name") is { } name && name == pair.Second.FindText("metadata", "name"));
+
+    private void CompareEmbeddedObjects(JsonArray before, JsonArray after, int depth)
+    {
+        foreach (var (oldItem, item) in before.Zip(after).Where(pair => !JsonNode.DeepEquals(pair.First, pair.Second)))
+        {
+            AppendLines(' ', depth, [$"- metadata: {{name: {YamlLineFormatter.FormatText(item.FindText("metadata", "name")!)}}}"]);
+            CompareObjects(oldItem!.AsObject(), item!.AsObject(), depth + 1);
+        }
+    }
+
     private void CompareObjects(JsonObject before, JsonObject after, int depth)
     {
         foreach (var name in before.Concat(after).Select(pair => pair.Key).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
@@ -72,7 +84,10 @@ internal sealed class KubernetesObjectDiff
         else if (before is JsonArray oldItems && after is JsonArray newItems)
         {
             AppendLines(' ', depth, [label]);
-            CompareLists(oldItems, newItems, depth + 1);
+            if (name == "volumeClaimTemplates" && HaveSameObjectNames(oldItems, newItems))
+                CompareEmbeddedObjects(oldItems, newItems, depth + 1);
+            else
+                CompareLists(oldItems, newItems, depth + 1);
         }
         else if (YamlLineFormatter.SplitLines(before) is { } oldLines && YamlLineFormatter.SplitLines(after) is { } newLines)
         {

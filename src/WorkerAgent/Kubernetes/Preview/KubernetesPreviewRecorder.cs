@@ -1,24 +1,41 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Kubernetes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Dependents;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
+using Cavra.Actors.WorkerAgent.Kubernetes.Queues;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
 /// <summary>Sends a preview's dry runs, describes what each would change, and answers later reads as if the changes had been made.</summary>
-internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient client, bool isTyped = false)
+/// <param name="earlier">
+/// Set for an estimate, which starts from the changes of earlier commands and goes on where the API server cannot try a request. Without it, the
+/// preview fails there.
+/// </param>
+internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient client, PlannedKubeCluster cluster, EarlierChanges? earlier = null)
 {
     private const int MaxAttempts = 3;
-    private readonly PretendedObjects _pretended = new();
-    private readonly PretendedTypes _newTypes = new();
+    private readonly PretendedObjects _pretended = InheritObjects(earlier);
+    private readonly PretendedTypes _newTypes = InheritTypes(earlier);
     private readonly SecretMasker _masker = new();
     private readonly DependentPreview _dependents = new(client);
+
+    // The client usually reads an object just before it patches it. Reads run in parallel, so the pair is a reference type.
+    private Tuple<string, KubernetesResponse>? _lastRead;
 
     /// <summary>The changes so far. Read it after the proxy has stopped.</summary>
     internal PreviewReport Report { get; } = new();
 
     /// <summary>Null for the steps of runbooks, whose approved texts must not change.</summary>
-    internal TypedChangeNotes? Notes { get; } = isTyped ? new(client) : null;
+    internal TypedChangeNotes? Notes { get; } = cluster.IsTyped ? new(client) : null;
+
+    internal PreviewFootprint Footprint { get; } = new();
+
+    /// <summary>The paths of objects that the command's deletions must leave alone.</summary>
+    internal ImmutableArray<string> KeptPaths { get; init; } = [];
+
+    /// <summary>Called after each change that the API server has tried.</summary>
+    internal Action? ReportProgress { get; init; }
 
     /// <summary>Returns whether the request is for a type that exists only in this preview. No change to it is sent to the API server.</summary>
     internal bool IsForNewType(KubernetesRequestInfo request) => _newTypes.Contains(request);
@@ -29,7 +46,7 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
     /// <summary>Returns whether a read must go through <see cref="ReadAsync"/> instead of being streamed.</summary>
     internal bool HandlesRead(KubernetesRequestInfo request) => request.IsSecret || _newTypes.AffectsDiscovery(request) || request switch
     {
-        { Verb: "get", Subresource: "" } => _pretended.TryFind(request.ObjectPath, out _),
+        { Verb: "get", Subresource: "" } => true,
         { Verb: "list" } => _pretended.Affects(request) || IsForNewType(request),
         _ => false,
     };
@@ -39,9 +56,9 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
         var info = request.Info;
         // Only a plain object or list can be masked, and only the original discovery format can be extended.
         request = request with { Body = default, Accept = info.IsSecret || !info.IsResourceRequest ? DryRunEnforcer.JsonType : request.Accept };
-        var response = info.Verb == "get" && _pretended.TryFind(info.ObjectPath, out var pretended) ? pretended ?? CreateNotFound(info)
+        var response = info.Verb == "get" && _pretended.Find(info.ObjectPath) is { } pretended ? pretended.Response ?? CreateNotFound(info)
             : info.Verb == "list" && IsForNewType(info) ? _newTypes.CreateList(info)
-            : await client.SendAsync(request, cancellationToken);
+            : await ReadLiveAsync(request, cancellationToken);
         if (_newTypes.AffectsDiscovery(info))
             return _newTypes.ApplyToDiscovery(info, response);
         if (info.Verb == "list" && _pretended.Affects(info))
@@ -57,17 +74,25 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
             throw new InvalidOperationException("a preview can send only dry-run requests");
         if (info.IsSecret && SecretMasker.CanPatchRevealValues(request))
             throw new KubernetesRefusalException("in a preview, a JSON patch for a Secret can use only add, remove and replace operations");
-        var isPretended = _pretended.TryFind(info.ObjectPath, out var pretended);
-        var response = isPretended && (pretended is not null || !CanCreate(request)) ? ChangeAgain(info, pretended)
-            : IsForNewType(info) ? ChangeObjectOfNewType(request)
-            : info.Method == HttpMethod.Delete || info.Subresource == "eviction" ? await DeleteAsync(request, cancellationToken)
-            : info.Verb == "create" || isPretended ? await CreateAsync(request, cancellationToken)
-            : await UpdateAsync(request, cancellationToken);
+        var response = _pretended.Find(info.ObjectPath) switch
+        {
+            { State: PretendedState.Created } created => await ChangeAgainAsync(request, created.Response, cancellationToken),
+            { State: PretendedState.Deleted } when !CanCreate(request) => await ChangeAgainAsync(request, null, cancellationToken),
+            _ when IsForNewType(info) => ChangeObjectOfNewType(request),
+            _ when info.Method == HttpMethod.Delete || info.Subresource == "eviction" => await DeleteAsync(request, cancellationToken),
+            { State: PretendedState.Deleted } => await CreateAsync(request, cancellationToken),
+            _ => await (info.Verb == "create" ? CreateAsync(request, cancellationToken) : UpdateAsync(request, cancellationToken)),
+        };
+        ReportProgress?.Invoke();
+        HasCertainError |= !response.IsSuccess && response.StatusCode != 404 && earlier is { AreKnown: true };
         return info.IsSecret ? _masker.MaskResponse(response, keepHelmReleases: false, cancellationToken) : response;
     }
 
     private static KubernetesResponse CreateNotFound(KubernetesRequestInfo info) =>
         KubernetesResponse.FromError(404, $"{info.QualifiedResource} \"{info.Name}\" not found");
+
+    private static KubernetesResponse CreateSuccess() =>
+        KubernetesResponse.FromJson(201, new JsonObject { ["kind"] = "Status", ["apiVersion"] = "v1", ["status"] = "Success" });
 
     private static string FormatChange(KubernetesRequestInfo info, JsonObject? before, JsonObject after)
     {
@@ -81,35 +106,61 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
             : PreviewReport.UnchangedDetails;
     }
 
+    private async Task<KubernetesResponse> ReadLiveAsync(KubernetesRequest request, CancellationToken cancellationToken)
+    {
+        var response = await client.SendAsync(request, cancellationToken);
+        if (request is { Info: { Verb: "get", Subresource: "", ObjectPath: { } path }, Accept: DryRunEnforcer.JsonType } && response.IsSuccess)
+            _lastRead = Tuple.Create(path, response);
+        return response;
+    }
+
     private async Task<KubernetesResponse> UpdateAsync(KubernetesRequest request, CancellationToken cancellationToken)
     {
         var info = request.Info;
-        var livePath = info.Subresource == "scale" ? info.Path : info.ObjectPath ?? throw KubernetesRefusalException.ForBadRequest($"'{info}' does not specify an object name");
+        var livePath = info.Subresource == "scale" ? info.Path
+            : info.ObjectPath ?? throw KubernetesRefusalException.ForBadRequest($"'{info}' does not specify an object name");
         for (var attempt = 1; ; attempt++)
         {
-            var live = await client.GetAsync(livePath, cancellationToken);
+            var live = attempt == 1 && _lastRead is var (path, read) && path == livePath ? read : await client.GetAsync(livePath, cancellationToken);
             if (!live.IsSuccess && live.StatusCode != 404)
                 return live;
-            var response = await client.SendAsync(request, cancellationToken);
-            if (!response.IsSuccess || response.ParseObject() is not { } after)
-                return response.IsSuccess || live.IsSuccess ? response : CreateDespiteError(request, response);
+
+            var (response, note) = await SendUpdateAsync(request, cancellationToken);
+            if (!response.IsSuccess && live.IsSuccess)
+                return await UpdateDespiteErrorAsync(request, response, cancellationToken);
+            if (!response.IsSuccess)
+                return await CreateDespiteErrorAsync(request, response, cancellationToken);
+            if (response.ParseObject() is not { } after)
+                return response;
+
             // Server-side apply creates a missing object.
-            if (!live.IsSuccess)
+            if (!live.IsSuccess || response.StatusCode == 201)
                 return RecordCreation(request, response, after);
+
             // A write between the two requests would appear in the diff as the step's own change.
             var before = live.ParseObject();
             if (before.FindText("metadata", "resourceVersion") != after.FindText("metadata", "resourceVersion") && attempt < MaxAttempts)
                 continue;
-            if (info.IsSecret)
-                _masker.ResolvePlaceholders(before, after);
-            if (info.QualifiedResource == PretendedTypes.DefinitionResource)
-                _changedDefinitions.Add(info.Name);
-            var (dependents, _) = await _dependents.DescribeUpdateAsync(info, before, after, cancellationToken);
-            dependents += Notes is null ? "" : await Notes.DescribeUpdateAsync(info, before, after, cancellationToken);
-            AddDifference(
-                request, info with { Verb = "update", Subresource = "" }, before, DryRunResultStabilizer.Stabilize(before, after), "", dependents);
+
+            await RecordUpdateAsync(request, before, after, note, cancellationToken);
             return response;
         }
+    }
+
+    private async Task RecordUpdateAsync(
+        KubernetesRequest request, JsonObject? live, JsonObject tried, string note, CancellationToken cancellationToken)
+    {
+        var info = request.Info;
+        var (before, after) = IncludePendingUpdate(request, live, tried);
+        if (info.IsSecret)
+            _masker.ResolvePlaceholders(before, after);
+        await RememberUpdateAsync(info, before, after, cancellationToken);
+
+        var (details, isGeneric) = await _dependents.DescribeUpdateAsync(info, before, after, cancellationToken);
+        _hasUnknownEffects |= !isGeneric;
+        details += Notes is null ? "" : await Notes.DescribeUpdateAsync(info, before, after, cancellationToken);
+        var shown = info with { Verb = "update", Subresource = "" };
+        AddDifference(request, shown, before, DryRunResultStabilizer.Stabilize(before, after), note, details);
     }
 
     private void AddDifference(
@@ -128,15 +179,23 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
         // A drain would wait for a disruption budget, which may allow the eviction by then.
         var isBlocked = Notes is not null && response.StatusCode == 429 && request.Info.Subresource == "eviction";
         if (isBlocked)
-            response = KubernetesResponse.FromJson(201, new JsonObject { ["kind"] = "Status", ["apiVersion"] = "v1", ["status"] = "Success" });
+            response = CreateSuccess();
+        var isUntried = !response.IsSuccess && request.Info.Verb != "deletecollection" && await IsDoubtfulAsync(request, response, cancellationToken);
+        if (isUntried)
+            response = CreateSuccess();
+
         if (!response.IsSuccess)
             return response;
+
         var info = request.Info with { Verb = request.Info.Subresource == "eviction" ? "evict" : "delete", Subresource = "" };
         foreach (var deleted in PreviewedChange.ListDeletedNames(request.Info, response).Select(name => info with { Name = name }))
         {
             var contents = info switch
             {
+                _ when isUntried => FormatUntried(EarlierStep),
                 { IsNamespaceObject: true } => "  (also deletes every object in the namespace)\n",
+                { QualifiedResource: PretendedTypes.DefinitionResource } when earlier is not null =>
+                    await CustomObjectCounter.DescribeAsync(client, deleted, cancellationToken),
                 { QualifiedResource: PretendedTypes.DefinitionResource } => "  (also deletes every object of this type)\n",
                 _ when isBlocked => "Warning: a disruption budget forbids this now, so the drain would wait.\n",
                 _ => "",
@@ -145,31 +204,41 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
             var dependents = await _dependents.DescribeDeletionAsync(request, deleted, cancellationToken);
             Report.Add(request.Info, deleted, contents + dependents.Text, dependents.IsGeneric ? contents : null);
             _pretended.AddDeleted(deleted);
+            _hasUnknownEffects |= !dependents.IsGeneric;
         }
 
         return response;
     }
 
     /// <summary>Answers a change to an object that exists, or is missing, only in this preview. The API server cannot dry-run it.</summary>
-    private KubernetesResponse ChangeAgain(KubernetesRequestInfo info, KubernetesResponse? pretended)
+    private async Task<KubernetesResponse> ChangeAgainAsync(
+        KubernetesRequest request, KubernetesResponse? pretended, CancellationToken cancellationToken)
     {
-        if (pretended is null && info.Method == HttpMethod.Delete)
+        var info = request.Info;
+        if (pretended is null && (info.Method == HttpMethod.Delete || earlier is not null))
             return CreateNotFound(info);
-        if (pretended is null || !(info.Method == HttpMethod.Delete || (info.IsSecret && SecretMasker.IsHelmRelease(pretended.ParseObject()))))
-        {
-            throw new KubernetesRefusalException($"'{info}' cannot be previewed, because the same command {(pretended is null ? "deletes" : "creates")} "
-                + "the object first. Make each change in a separate step");
-        }
 
         // Helm deletes the objects of finished hooks, and updates its record of a release as it proceeds.
-        if (info.Method == HttpMethod.Delete)
+        if (pretended is not null && info.Method == HttpMethod.Delete)
         {
-            Report.Add(info, info, "");
+            // An earlier command's object is deleted for good, unlike the temporary one of a hook.
+            var isOwn = _pretended.OwnChanges.Any(change => change.Path == info.ObjectPath);
+            Report.Add(info, info, Notes is null || isOwn ? "" : await Notes.DescribeDeletionAsync(info, info.Name, cancellationToken));
             _pretended.AddDeleted(info);
+        }
+        else if (pretended is not null && info.IsSecret && SecretMasker.IsHelmRelease(pretended.ParseObject()))
+        {
+            Report.AddWithoutEntry(info);
+            if (earlier is not null && SentObjectReader.Read(request) is { } sent)
+                _pretended.AddUpdated(info, UpdateCombiner.ApplyUntried(sent, pretended.ParseObject()!));
         }
         else
         {
-            Report.AddWithoutEntry(info);
+            return earlier is not null
+                ? await UpdateAsSentAsync(request, pretended!.ParseObject()!, "the object does not exist yet", cancellationToken)
+                : throw new KubernetesRefusalException(
+                    $"'{info}' cannot be previewed, because the same command {(pretended is null ? "deletes" : "creates")} the object first. "
+                    + "Make each change in a separate step");
         }
 
         return pretended;

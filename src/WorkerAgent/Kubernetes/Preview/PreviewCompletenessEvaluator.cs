@@ -10,9 +10,11 @@ internal static class PreviewCompletenessEvaluator
     {
         if (hasFailedRequest || errorOutput.Split('\n').Any(line => !HarmlessLineRegex.IsMatch(line)))
             return PreviewCompleteness.HadErrors;
-        var isOneCall = command.Shell ? SingleCallRegex.IsMatch(command.Argv[0].Trim()) : command.Argv[0] is "kubectl" or "oc" or "helm";
-        return isOneCall ? PreviewCompleteness.Complete : PreviewCompleteness.Script;
+        return IsOneCall(command) ? PreviewCompleteness.Complete : PreviewCompleteness.Script;
     }
+
+    internal static bool IsOneCall(StepCommand command) =>
+        command.Shell ? SingleCallRegex.IsMatch(command.Argv[0].Trim()) : command.Argv[0] is "kubectl" or "oc" or "helm";
 
     // Warnings, log lines below the error level, empty results and the trace of `set -x`.
     private static BoundedRegex HarmlessLineRegex => field ??= new(

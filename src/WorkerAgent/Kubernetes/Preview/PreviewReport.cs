@@ -64,6 +64,9 @@ internal sealed class PreviewReport : IChangePreview
     /// <inheritdoc cref="ChangeReport.MaskDetails"/>
     internal void MaskDetails(Func<string, string> mask) => _report.MaskDetails(mask);
 
+    /// <inheritdoc cref="ChangeReport.Format"/>
+    internal string FormatChanges() => _report.Format();
+
     /// <summary>Returns the text for approvers. Call <see cref="MaskDetails"/> first.</summary>
     internal string Format(PreviewCompleteness completeness) => (completeness, HasChanges) switch
     {

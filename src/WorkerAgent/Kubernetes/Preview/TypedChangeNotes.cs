@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Pods;
 using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
@@ -14,6 +15,9 @@ internal sealed class TypedChangeNotes(KubernetesApiClient client)
     private readonly Dictionary<string, List<JsonObject>> _autoscalersByNamespace = new(StringComparer.Ordinal);
 
     internal FindingsCollector Findings { get; } = new();
+
+    /// <summary>How many of the deleted objects are pods that have already ended.</summary>
+    internal int EndedPodCount { get; private set; }
 
     internal string DescribeCreation(KubernetesRequestInfo request, JsonObject created)
     {
@@ -49,7 +53,12 @@ internal sealed class TypedChangeNotes(KubernetesApiClient client)
         }
 
         var before = await ReadAsync(change.Path, cancellationToken);
-        return DescribeLoss(request, change with { Before = before ?? [] }) + DescribeManager(before);
+        var loss = DescribeLoss(request, change with { Before = before ?? [] });
+        if (request.QualifiedResource != "pods" || !EndedPodGuard.HasEnded(before))
+            return loss + DescribeManager(before);
+
+        EndedPodCount++;
+        return $"  (it has ended: {before.FindText("status", "phase")})\n";
     }
 
     private static string DescribeManager(JsonObject? item)

@@ -9,6 +9,9 @@ internal enum KubernetesAccessMode
     /// <summary>Reads, except of Secrets, and writes that ask for a dry run.</summary>
     ReadOnly,
 
+    /// <summary>Like <see cref="ReadOnly"/>, but a person has approved reading Secrets too.</summary>
+    ReadSecrets,
+
     /// <summary>Reads, with Secret values masked. Every write becomes a dry run.</summary>
     Preview,
 
@@ -47,7 +50,8 @@ internal sealed class KubernetesAccessRules(PlannedKubeCluster cluster, Kubernet
 
         if ((FindModeViolation(request) ?? FindNamespaceViolation(request)) is { } violation)
             throw new KubernetesRefusalException(violation);
-        return request.IsSecret && mode != KubernetesAccessMode.ReadWrite ? AuthorizeSecretAccess(request) : request;
+        var isApproved = mode == KubernetesAccessMode.ReadWrite || (mode == KubernetesAccessMode.ReadSecrets && !request.IsMutating);
+        return request.IsSecret && !isApproved ? AuthorizeSecretAccess(request) : request;
     }
 
     /// <summary>
@@ -64,7 +68,7 @@ internal sealed class KubernetesAccessRules(PlannedKubeCluster cluster, Kubernet
     private string? FindModeViolation(KubernetesRequestInfo request)
     {
         var hasNoDryRun = !SupportsDryRun(request);
-        return (mode, request) switch
+        return (mode == KubernetesAccessMode.ReadSecrets ? KubernetesAccessMode.ReadOnly : mode, request) switch
         {
             (KubernetesAccessMode.Preview, { IsMutating: true }) when hasNoDryRun =>
                 $"'{request}' does not support dry runs, so Cavra cannot preview it. Remove 'preview: auto' from this step, or write a preview command",
@@ -86,7 +90,7 @@ internal sealed class KubernetesAccessRules(PlannedKubeCluster cluster, Kubernet
         // A preview must fail where its step would.
         var isChange = request.IsMutating && (!request.IsDryRun || mode == KubernetesAccessMode.Preview);
         return isChange && !cluster.WriteNamespaces.IsEmpty && !cluster.WriteNamespaces.Contains(namespaceName)
-            ? $"'{request}' is not allowed, because the run's plan allows this step to change only {DescribeNamespaces(cluster.WriteNamespaces)}"
+            ? $"'{request}' is not allowed, because this run allows the step to change only {DescribeNamespaces(cluster.WriteNamespaces)}"
             : null;
     }
 

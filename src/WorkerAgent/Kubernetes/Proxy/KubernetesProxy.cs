@@ -11,12 +11,14 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 /// <summary>Handles the API requests of one step: checks each against the step's plan and forwards it with the cluster's credential.</summary>
 /// <param name="redactor">Receives the values of the Secrets that the step reads or writes.</param>
 /// <param name="approvedChanges">The only changes that the step can make, or null if it has no automatic preview.</param>
+/// <param name="preview">Records a preview. By default, one is created if the mode needs it.</param>
 internal sealed class KubernetesProxy(
     KubernetesSession session,
     KubernetesAccessMode mode,
     Redactor redactor,
     IKubernetesMutationInterceptor? interceptor,
-    IEnumerable<PreviewedChange>? approvedChanges) : IDisposable
+    IEnumerable<PreviewedChange>? approvedChanges,
+    KubernetesPreviewRecorder? preview = null) : IDisposable
 {
     private const string WaitProblem =
         "the command waits for a change to take effect, but previews do not apply changes. Move the wait to a separate step";
@@ -41,7 +43,7 @@ internal sealed class KubernetesProxy(
     private readonly SemaphoreSlim _bufferedRequestLock = new(1, 1);
 
     /// <summary>Collects the changes of a preview. Null in the other modes.</summary>
-    internal KubernetesPreviewRecorder? Preview { get; } = mode == KubernetesAccessMode.Preview ? new(session.Client, session.Cluster.IsTyped) : null;
+    internal KubernetesPreviewRecorder? Preview { get; } = mode == KubernetesAccessMode.Preview ? preview ?? new(session.Client, session.Cluster) : null;
 
     /// <summary>The paths of objects that must not be deleted. The client is told that they are gone.</summary>
     internal ImmutableArray<string> KeptPaths { get; init; } = [];
@@ -84,6 +86,7 @@ internal sealed class KubernetesProxy(
         {
             info = KubernetesRequestParser.Parse(context.Request.Method, context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
             CheckHeaders(context, info);
+            Preview?.Footprint.Add(info);
             await ForwardAsync(context, info, canceled.Token);
         }
         catch (Exception error) when (error is KubernetesRefusalException or KubernetesConnectionException && !context.Response.HasStarted)
@@ -167,7 +170,7 @@ internal sealed class KubernetesProxy(
         {
             var response = await SendBufferedAsync(context, info, cancellationToken);
             HasFailedRequest |= IsFailure(response.StatusCode);
-            if (response.StatusCode == StatusCodes.Status403Forbidden)
+            if (response.StatusCode == StatusCodes.Status403Forbidden && !info.IsSelfReview)
                 ForbiddenRequest = info;
             // A missing object is often expected, for example by `kubectl apply`.
             if (response.StatusCode >= 400 && (info.IsMutating || response.StatusCode != StatusCodes.Status404NotFound))
@@ -291,7 +294,7 @@ internal sealed class KubernetesProxy(
         var headers = headerNames.SelectMany(name => context.Request.Headers[name].Select(value => KeyValuePair.Create(name, value!)));
         var response = await session.Client.OpenStreamAsync(request, request.Info.IsSecret ? [new("Accept", request.Accept)] : headers, cancellationToken);
         HasFailedRequest |= request.Info.IsResourceRequest && IsFailure((int)response.StatusCode);
-        if (response.StatusCode == System.Net.HttpStatusCode.Forbidden && request.Info.Verb == "get")
+        if (response.StatusCode == System.Net.HttpStatusCode.Forbidden && request.Info.Verb is "get" or "list" && request.Info.IsResourceRequest)
             ForbiddenRequest = request.Info;
         if (response.StatusCode == System.Net.HttpStatusCode.Unauthorized)
             session.LastProblem = $"cluster {session.Cluster.Name} no longer accepts the credential (401 Unauthorized). It has expired or was revoked";

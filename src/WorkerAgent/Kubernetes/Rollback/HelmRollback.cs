@@ -1,14 +1,20 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Secrets;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
 /// <summary>The call of <c>helm rollback</c> that undoes the typed upgrades and rollbacks of one release.</summary>
 /// <param name="Revisions">The undone revisions, as in <see cref="ObjectChange.HelmRevision"/>.</param>
-/// <param name="Description">The lines for approvers.</param>
-internal sealed record HelmRollback(string Command, ImmutableArray<string> Revisions, string Description)
+/// <param name="Release">The release as <c>NAMESPACE/NAME</c>.</param>
+/// <param name="Notes">The lines for approvers below the command.</param>
+internal sealed record HelmRollback(string Command, ImmutableArray<string> Revisions, string Release, string Notes)
 {
+    /// <summary>Returns the rollback as it must run after its dry run. Approvers see the option, and what it overwrites.</summary>
+    internal HelmRollback ForceIfNeeded(IEnumerable<FieldConflict> conflicts) =>
+        conflicts.Any(conflict => conflict.Release == Release) ? this with { Command = Command + " --force-conflicts" } : this;
+
     /// <summary>Returns a rollback for each release that has an earlier revision. A first installation is undone object by object.</summary>
     /// <exception cref="KubernetesRefusalException">The revisions cannot be read.</exception>
     internal static async Task<List<HelmRollback>> FindAllAsync(
@@ -34,7 +40,7 @@ internal sealed record HelmRollback(string Command, ImmutableArray<string> Revis
             throw new KubernetesRefusalException($"cannot read the history of the Helm release {name}: {response.GetErrorMessage()}");
         var numbers = undone.ConvertAll(match => ParseNumber(match.Groups["number"].Value));
         var history = list.EnumerateObjects()
-            .Select(secret => (Secret: secret, Number: ParseNumber(secret.FindText("metadata", "labels", "version"))))
+            .Select(secret => (Secret: secret, Number: HelmReleaseReader.ReadNumber(secret)))
             .OrderBy(revision => revision.Number).ToList();
         var (earlier, number) = history.FindLast(revision =>
             revision.Number < numbers.Min() && revision.Secret.FindText("metadata", "labels", "status") is "deployed" or "superseded");
@@ -43,10 +49,10 @@ internal sealed record HelmRollback(string Command, ImmutableArray<string> Revis
 
         var command = FormattableString.Invariant($"helm rollback {name} {number} --namespace {space}");
         var hooks = string.Join(", ", HelmReleaseReader.ListRollbackHooks(earlier)).ReplaceLineEndings(" ");
-        var description = $"{command}\n  ({(hooks.Length == 0 ? "it has no hooks" : $"it runs these hooks: {hooks}")})\n";
+        var notes = $"  ({(hooks.Length == 0 ? "it has no hooks" : $"it runs these hooks: {hooks}")})\n";
         if (history[^1].Number > numbers.Max())
-            description += "Warning: the release has a later revision, which this also takes back.\n";
-        return new(command, [.. undone.Select(match => match.Value)], description);
+            notes += "Warning: the release has a later revision, which this also takes back.\n";
+        return new(command, [.. undone.Select(match => match.Value)], $"{space}/{name}", notes);
     }
 
     private static int ParseNumber(string? text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0;

@@ -14,6 +14,7 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// <summary>Previews or reverses the saved changes of a finished run in one cluster.</summary>
 internal sealed class KubernetesUndoRunner(CommandInvocation invocation, KubernetesSession session, ProxiedCommandRunner programs, TimeProvider time)
 {
+    private const int MaxRejections = 10;
     private const string NothingLeft = "no changes: no saved objects are left\n";
     private static readonly StepExecutionResult Success = new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 };
     private readonly StepExecution _step = invocation.Step;
@@ -43,66 +44,90 @@ internal sealed class KubernetesUndoRunner(CommandInvocation invocation, Kuberne
     private StepExecutionResult Fail(StepReason reason, string detail) =>
         new() { Outcome = StepOutcome.Failed, Reason = reason, Detail = _step.Redactor.MaskText(detail) };
 
-    /// <summary>A restored workload can start its pods at once, so their settings must be back first.</summary>
-    private static bool IsSetting(List<SavedRecord> records) =>
-        records[^1].Change is { Before: not null, Address.QualifiedResource: "configmaps" or "secrets" } change
-        && change.Before.Find("metadata", "ownerReferences") is null;
+    /// <summary>
+    /// Returns the records that Cavra restores itself. Helm cannot bring back an object that was deleted and created again by hand, or by
+    /// Helm after a deletion by hand, because it only updates in place.
+    /// </summary>
+    private static IEnumerable<SavedRecord> SelectRestored(List<SavedRecord> saved, List<HelmRollback> rollbacks)
+    {
+        var revisions = rollbacks.SelectMany(rollback => rollback.Revisions).ToHashSet(StringComparer.Ordinal);
+        var ownChanges = saved.Where(record => !revisions.Contains(record.Change.HelmRevision ?? "") && !revisions.Contains(record.Change.Path))
+            .ToHashSet();
+        var deleted = ownChanges.Where(record => record.Change.IsDeletion).Select(record => record.Change.Path).ToHashSet(StringComparer.Ordinal);
+        var isReplaced = (SavedRecord record) => deleted.Contains(record.Change.Path);
+        return saved.Where(record => isReplaced(record) || (ownChanges.Contains(record) && !record.IsKept));
+    }
+
+    /// <summary>Returns the default if an object belongs to no namespace.</summary>
+    private static ImmutableArray<string> ListNamespaces(List<SavedRecord> saved)
+    {
+        var footprint = new PreviewFootprint();
+        foreach (var record in saved)
+            footprint.Add(KubernetesRequestParser.Parse("POST", record.Change.CollectionPath));
+        return footprint.Namespaces;
+    }
 
     private async Task<StepExecutionResult> PreviewAsync(CancellationToken cancellationToken)
     {
-        var saved = await LoadRecordsAsync(cancellationToken);
+        var saved = await SavedRecord.LoadAllAsync(_step, cancellationToken);
         var rollbacks = await HelmRollback.FindAllAsync(saved.Select(record => record.Change), _client, cancellationToken);
-        var byHelm = saved.ToLookup(record => rollbacks.Exists(rollback => rollback.Revisions.Contains(record.Change.HelmRevision!)));
-        var preview = new UndoPreview([], rollbacks, [.. saved.Where(record => record.IsKept).Select(record => record.Change.Path)]);
-        var report = new ChangeReport(["delete", "update", "create", "unchanged"]);
-        foreach (var records in GroupByObject(byHelm[false].Where(record => !record.IsKept)))
-        {
-            if (await AddObjectAsync(records, report, preview, cancellationToken) is { } problem)
-                return Fail(StepReason.ExpectationFailed, problem);
-        }
+        var objects = new ObjectUndoPreview(_client, _step.Planned!.Undo!);
+        var restored = SelectRestored(saved, rollbacks).ToList();
+        foreach (var records in SavedRecord.GroupByObject(restored))
+            await objects.AddAsync(records, cancellationToken);
 
-        report.MaskDetails(_step.Redactor.MaskText);
-        var kept = saved.Where(record => record.IsKept).Select(record => $"keep {record.Change}\n  (it can hold data, and was not selected)\n");
-        var text = string.Concat(kept.Prepend(preview.Objects.Count == 0 ? "" : report.Format()));
-        if (rollbacks.Count == 0)
-        {
-            var findings = report.Counts.Keys.All(entry => entry.Action == "unchanged") ? UndoFindings.NothingToRestore : null;
-            var previewed = Success with { Preview = preview, Findings = findings };
-            return await invocation.CompletePreviewAsync(previewed, text.Length == 0 ? NothingLeft : text);
-        }
+        if (await ReportRejectionsAsync(objects, rollbacks.Count == 0) is { } rejection)
+            return Fail(StepReason.ExpectationFailed, rejection);
 
-        text += string.Concat(rollbacks.Select(rollback => rollback.Description));
-        var result = await programs.DryRunAsync(CreateHelmCall(rollbacks), session, preview.KeptPaths, text, cancellationToken);
-        return result with { Preview = preview with { HelmChanges = (result.Preview as PreviewReport)?.Changes ?? [] } };
+        var kept = saved.Where(record => record.IsKept).Except(restored).Select(record => record.Change).ToList();
+        var preview = new UndoPreview(objects.Objects, rollbacks, [.. kept.Select(change => change.Path)]);
+        var text = objects.Format(_step.Redactor.MaskText)
+            + string.Concat(kept.Select(change => $"keep {change}\n  (it can hold data, and was not selected)\n"));
+        if (rollbacks.Count > 0)
+            return await PreviewHelmAsync(preview, objects.Recreated, text, ListNamespaces(saved), cancellationToken);
+
+        var findings = objects.HasChanges ? new() { HasSaved = true, Namespaces = ListNamespaces(saved) } : UndoFindings.NothingToRestore;
+        return await invocation.CompletePreviewAsync(Success with { Preview = preview, Findings = findings }, text.Length == 0 ? NothingLeft : text);
     }
 
-    /// <summary>Returns why the object cannot be previewed, or null.</summary>
-    private async Task<string?> AddObjectAsync(
-        List<SavedRecord> records, ChangeReport report, UndoPreview preview, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns why the undo cannot succeed, or null. Other errors are only warnings, and are not part of the approved text, because restoring an
+    /// earlier object may remove them.
+    /// </summary>
+    private async Task<string?> ReportRejectionsAsync(ObjectUndoPreview objects, bool isWholeStep)
     {
-        ImmutableArray<ObjectChange> changes = [.. records.Select(record => record.Change)];
-        var read = await _client.GetAsync(changes[0].Path, cancellationToken);
-        if (!read.IsSuccess && read.StatusCode != 404)
-            return $"cannot read {changes[0]}: {read.GetErrorMessage()}";
-        var current = read.IsSuccess && changes[0].Name.Length > 0 ? read.ParseObject() : null;
-        var original = UndoPlanner.UndoAll(changes, current, overwritesConflicts: true);
-        var hasConflict = !ObjectComparer.AreIdentical(UndoPlanner.UndoAll(changes, current, overwritesConflicts: false), original);
-        if (hasConflict && _step.Planned!.Undo!.EarlierUndo is { } earlier)
-            return $"{changes[0]} has changed since. Restoring it could bring back what run {earlier} has undone";
-        var isUnchanged = ObjectComparer.AreIdentical(current, original);
-        var action = (isUnchanged, current, original) switch
-        {
-            (true, _, _) => "unchanged",
-            (_, null, _) => "create",
-            (_, _, null) => "delete",
-            _ => "update",
-        };
-        var details = (hasConflict ? "Warning: another user or process changed it after the step. Approving restores it anyway.\n" : "")
-            + (isUnchanged ? "" : KubernetesObjectDiff.Format(current, original));
-        if (!report.TryAdd(new(changes[0].Path, 0, action, $"{action} {changes[0]}", details), isAnotherObject: false))
-            return "the changes are too large for a preview";
-        preview.Objects.Add((records, hasConflict ? ObjectRestorer.DescribeConflict(current, original) : null));
+        var messages = objects.Rejected.Take(MaxRejections)
+            .Select(entry => $"the API server rejects restoring {entry.Change}: {entry.Error.GetErrorMessage()}").ToList();
+        if (objects.IsImpossible && isWholeStep && !_step.LaterSteps.Any(step => step.Undo is not null && step.Number != _step.Planned!.Number + 1))
+            return messages[0];
+
+        foreach (var message in messages)
+            await invocation.Pump.WriteStatusAsync($"warning: {_step.Redactor.MaskText(message)}\n");
         return null;
+    }
+
+    private async Task<StepExecutionResult> PreviewHelmAsync(
+        UndoPreview preview, List<PretendedObject> recreated, string heading, ImmutableArray<string> namespaces, CancellationToken cancellationToken)
+    {
+        var recorder = new KubernetesPreviewRecorder(_client, session.Cluster, recreated.Count == 0 ? null : new([.. recreated], AreKnown: true))
+        {
+            KeptPaths = preview.KeptPaths,
+            TriesForce = true,
+        };
+        var result = await programs.DryRunAsync(CreateHelmCall(preview.Rollbacks), session, recorder, Format, cancellationToken);
+        var changed = recorder.Footprint.Namespaces;
+        ImmutableArray<string> all = namespaces.IsDefault || changed.IsDefault ? default : [.. namespaces.Union(changed, StringComparer.Ordinal)];
+        return result with
+        {
+            Preview = preview with { Rollbacks = ListRollbacks(), HelmChanges = recorder.Report.Changes },
+            Findings = result.Outcome != StepOutcome.Succeeded ? result.Findings
+                : new() { HasSaved = true, Namespaces = !all.IsDefault && all.Length <= ChangeFindings.MaxNamespaces ? all : default },
+        };
+
+        List<HelmRollback> ListRollbacks() => preview.Rollbacks.ConvertAll(rollback => rollback.ForceIfNeeded(recorder.Conflicts));
+
+        string Format(string changes, string errors) =>
+            heading + string.Concat(ListRollbacks().Select(rollback => $"{rollback.Command}\n{rollback.Notes}")) + changes;
     }
 
     private CommandInvocation CreateHelmCall(List<HelmRollback> rollbacks)
@@ -110,38 +135,6 @@ internal sealed class KubernetesUndoRunner(CommandInvocation invocation, Kuberne
         var script = string.Join(" && ", rollbacks.Select(rollback => rollback.Command));
         ImmutableArray<string> argv = rollbacks.Count == 1 ? [.. script.Split(' ')] : ["sh", "-c", script];
         return invocation with { Step = _step with { Command = new() { Argv = argv } }, RecordStart = () => Task.CompletedTask };
-    }
-
-    /// <summary>Returns all saved changes, newest first.</summary>
-    private async Task<List<SavedRecord>> LoadRecordsAsync(CancellationToken cancellationToken)
-    {
-        var undo = _step.Planned!.Undo!;
-        var records = new List<SavedRecord>();
-        foreach (var (key, run, number) in undo.ListSavedSteps())
-        {
-            var store = _step.SavedObjects!.ForStep(key);
-            var deletesKept = !undo.DeletesKept.IsDefault && undo.DeletesKept.Contains(FormattableString.Invariant($"{run}/{number}"));
-            for (var position = long.MaxValue; await store.LoadPreviousAsync(position, cancellationToken) is { } found; position = found.Position)
-            {
-                var change = ObjectChange.Deserialize(found.Content);
-                records.Add(new(store, found.Position, change, change.IsKept && !deletesKept));
-            }
-        }
-
-        return records;
-    }
-
-    /// <summary>Returns the changes to each object, newest first. Apart from settings, the object that was changed first comes last.</summary>
-    private static IEnumerable<List<SavedRecord>> GroupByObject(IEnumerable<SavedRecord> records)
-    {
-        var objects = new OrderedDictionary<string, List<SavedRecord>>(StringComparer.Ordinal);
-        foreach (var record in records)
-        {
-            objects.Remove(record.Change.Path, out var later);
-            objects.Add(record.Change.Path, [.. later ?? [], record]);
-        }
-
-        return objects.Values.OrderByDescending(IsSetting);
     }
 
     private async Task<StepExecutionResult> RestoreAsync(CancellationToken cancellationToken)
@@ -170,8 +163,6 @@ internal sealed class KubernetesUndoRunner(CommandInvocation invocation, Kuberne
         };
         return await programs.RunAsync(CreateHelmCall(preview.Rollbacks), session, proxy, cancellationToken);
     }
-
-    private sealed record SavedRecord(SavedObjectClient Store, long Position, ObjectChange Change, bool IsKept);
 
     private sealed record UndoPreview(
         List<(List<SavedRecord> Records, string? AcceptedConflict)> Objects, List<HelmRollback> Rollbacks, ImmutableArray<string> KeptPaths)

@@ -16,6 +16,9 @@ internal sealed record ObjectChange(string CollectionPath, string Name, JsonObje
 {
     internal bool IsDeletion { get; init; }
 
+    /// <summary>Whether the deletion is known to have deleted what the object owned. Otherwise, those objects may still be in use.</summary>
+    internal bool IsCascading { get; init; }
+
     /// <summary>The previous replica count if the step used the <c>scale</c> subresource. The rollback then uses it too.</summary>
     internal int? PreviousScale { get; init; }
 
@@ -40,6 +43,7 @@ internal sealed record ObjectChange(string CollectionPath, string Name, JsonObje
         return new((string)json["collection"]!, (string)json["name"]!, json["before"] as JsonObject, json["after"] as JsonObject)
         {
             IsDeletion = (bool)json["deletion"]!,
+            IsCascading = (bool?)json["cascading"] == true,
             PreviousScale = (int?)json["previous_scale"],
             IsOffered = (bool?)json["offered"] == true,
             HelmRevision = (string?)json["helm_revision"],
@@ -60,6 +64,7 @@ internal sealed record ObjectChange(string CollectionPath, string Name, JsonObje
                 ["before"] = Before?.DeepClone(),
                 ["after"] = After?.DeepClone(),
                 ["deletion"] = IsDeletion,
+                ["cascading"] = IsCascading,
                 ["previous_scale"] = PreviousScale,
                 ["offered"] = IsOffered,
                 ["helm_revision"] = HelmRevision,

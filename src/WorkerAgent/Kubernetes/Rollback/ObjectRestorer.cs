@@ -12,11 +12,12 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// </summary>
 internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider time) : IChangeRestorer<ObjectChange>
 {
-    private const string MergePatch = "application/merge-patch+json";
     private const string MissingOwner = "its owner does not exist, so Kubernetes would delete it. Restore the owner first";
     private const int MaxAttempts = 60;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
     private readonly OwnerResolver _owners = new(client);
+
+    private ObjectWriter Writer => new(client, _owners, isDryRun: false);
 
     public string ObjectsName => "Kubernetes objects";
 
@@ -91,11 +92,28 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
                 : await FinishAsync(changes, current, $"{change} is already in its original state", cancellationToken), false);
         }
 
-        if (await WriteAsync(changes, current, target, cancellationToken) is not { } response)
+        return await WriteAsync(changes, current, target, hasConflict ? original : target, cancellationToken);
+    }
+
+    /// <param name="original">The object's original state, which differs from the target if a conflict stays.</param>
+    private async Task<(RestoreResult Result, bool CanRetry)> WriteAsync(
+        ImmutableArray<ObjectChange> changes, JsonObject? current, JsonObject? target, JsonObject? original, CancellationToken cancellationToken)
+    {
+        var change = changes[0];
+        var hasConflict = !ReferenceEquals(target, original);
+        if (await Writer.WriteAsync(changes, current, target, cancellationToken) is not { } response)
             return (CreateFailure(change, MissingOwner), false);
         // Some fields are valid only together with a conflicting one.
         if (hasConflict && response.StatusCode == 422)
             return (CreateConflict(change, current, original), false);
+        if (await new UndoTrial(client).CanRecreateAsync(changes, current, target, response, cancellationToken))
+        {
+            // The next attempt finds the object missing, and creates it.
+            response = await Writer.DeleteAsync(change, current!, UndoTrial.KeepsDependents(changes, current!), cancellationToken);
+            if (response.IsSuccess)
+                return (CreateFailure(change, "it was deleted in order to create it again. Retry the rollback"), true);
+        }
+
         // A controller may have updated the status since the read.
         if (!response.IsSuccess)
             return (CreateFailure(change, response.GetErrorMessage()), response.StatusCode is 409 or 429);
@@ -115,37 +133,8 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
         var owners = await _owners.UpdateReferencesAsync(current.DeepClone().AsObject(), cancellationToken);
         if (owners != OwnerState.Recreated)
             return owners == OwnerState.Intact ? null : (CreateFailure(change, MissingOwner), false);
-        await DeleteAsync(change, current, cancellationToken);
+        await Writer.DeleteAsync(change, current, keepsDependents: false, cancellationToken);
         return (CreateFailure(change, "it still refers to its deleted owner. Retry the rollback after Kubernetes has deleted it"), true);
-    }
-
-    /// <summary>Creates, deletes or patches the object. Returns null if it cannot be created because its owners are missing.</summary>
-    private async Task<KubernetesResponse?> WriteAsync(
-        ImmutableArray<ObjectChange> changes, JsonObject? current, JsonObject? target, CancellationToken cancellationToken)
-    {
-        var change = changes[^1];
-        if (target is null)
-            return await DeleteAsync(change, current!, cancellationToken);
-        target = target.DeepClone().AsObject();
-        if (!JsonNode.DeepEquals(current?["metadata"]?["ownerReferences"], target["metadata"]?["ownerReferences"])
-            && await _owners.UpdateReferencesAsync(target, cancellationToken) == OwnerState.Missing)
-            return null;
-        if (current is null)
-        {
-            target.Remove("status");
-            foreach (var name in (string[])["uid", "resourceVersion", "generation", "creationTimestamp", "managedFields"])
-                target["metadata"]!.AsObject().Remove(name);
-            return await client.SendAsync(KubernetesRequest.Create(HttpMethod.Post, change.CollectionPath, target), cancellationToken);
-        }
-
-        // A custom resource can keep its replica count in any field.
-        var isScale = changes.All(each => each is { PreviousScale: not null, After: not null });
-        var patch = isScale
-            ? new JsonObject { ["spec"] = new JsonObject { ["replicas"] = change.PreviousScale } }
-            : ObjectComparer.CreatePatch(current, target);
-        (patch["metadata"] ??= new JsonObject())["resourceVersion"] = GetMetadata(current, "resourceVersion");
-        var response = await PatchAsync(change.Path + (isScale ? "/scale" : ""), patch, cancellationToken);
-        return isScale && response.IsSuccess ? await client.GetAsync(change.Path, cancellationToken) : response;
     }
 
     /// <summary>Gives the restored fields back to their managers, also if an earlier attempt stopped before it could.</summary>
@@ -157,22 +146,7 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
         if (restored is null || changes[^1].Before is not { } before || !FieldOwners.HasWorkerEntry(restored))
             return new(true, summary);
         var metadata = new JsonObject { ["managedFields"] = FieldOwners.Restore(before, changes[0].After, restored) };
-        var response = await PatchAsync(changes[0].Path, new() { ["metadata"] = metadata }, cancellationToken);
+        var response = await Writer.PatchAsync(changes[0].Path, new() { ["metadata"] = metadata }, cancellationToken);
         return new(true, response.IsSuccess ? summary : $"{summary}, but not its field managers: {response.GetErrorMessage()}");
     }
-
-    private async Task<KubernetesResponse> DeleteAsync(ObjectChange change, JsonObject current, CancellationToken cancellationToken)
-    {
-        // Pods that ran before the step must survive its rollback. All others go, and those of a job would stay by default.
-        var hasAdopted = change.Before is null && await AdoptionDetector.HasAdoptedAsync(client, change.Address, current, cancellationToken);
-        var options = new JsonObject
-        {
-            ["propagationPolicy"] = hasAdopted ? "Orphan" : "Background",
-            ["preconditions"] = new JsonObject { ["resourceVersion"] = GetMetadata(current, "resourceVersion") },
-        };
-        return await client.SendAsync(KubernetesRequest.Create(HttpMethod.Delete, change.Path, options), cancellationToken);
-    }
-
-    private Task<KubernetesResponse> PatchAsync(string path, JsonObject patch, CancellationToken cancellationToken) =>
-        client.SendAsync(KubernetesRequest.Create(HttpMethod.Patch, path, patch, MergePatch), cancellationToken);
 }

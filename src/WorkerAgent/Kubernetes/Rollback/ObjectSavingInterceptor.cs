@@ -3,6 +3,9 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
+using Cavra.Actors.WorkerAgent.Kubernetes.Dependents;
+using Cavra.Actors.WorkerAgent.Kubernetes.Helm;
+using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 using Cavra.Actors.WorkerAgent.Undo;
 
@@ -27,6 +30,9 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient store, TimeProvi
 
     private readonly ObjectRecorder _saved = new(store, findings);
     private DependentGuard? _dependents;
+
+    /// <summary>Finds what an offered undo of a Helm upgrade does not bring back.</summary>
+    internal HelmDriftFinder? Drifts { get; init; }
 
     public void CheckConnect(KubernetesRequestInfo request)
     {
@@ -175,6 +181,10 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient store, TimeProvi
             await GetDependentGuard(client).CheckWriteAsync(request.Info, change, cancellationToken);
             return [];
         });
+        if (findings is not null && Drifts is not null && request is { IsFromHelm: true, Info: { IsSecret: true, Verb: "create" } }
+            && SecretMasker.IsHelmRelease(predicted))
+            (await Drifts.FindAsync(predicted!, cancellationToken)).ForEach(drift => findings.AddLoss(drift.Loss));
+
         var position = await _saved.AddAsync(change, cancellationToken);
         var response = await SendIfUnchangedAsync(request, change, client, cancellationToken);
         if (response is null || IsRejected(response))
@@ -211,7 +221,11 @@ internal sealed class ObjectSavingInterceptor(SavedObjectClient store, TimeProvi
         // Do not forward the request: it would delete an object that somebody creates in the meantime.
         if (await ReadAsync(client, target.ObjectPath!, cancellationToken) is not { } before)
             return KubernetesResponse.FromError(404, $"{target.QualifiedResource} \"{target.Name}\" not found");
-        var change = new ObjectChange(target.CollectionPath, target.Name, before, null) { IsDeletion = true };
+        var change = new ObjectChange(target.CollectionPath, target.Name, before, null)
+        {
+            IsDeletion = true,
+            IsCascading = !DependentFinder.IsOrphaning(request),
+        };
         var positions = await SaveDeletionsAsync(request, [change], client, cancellationToken);
         var response = await SendIfUnchangedAsync(request, change, client, cancellationToken);
         foreach (var position in response is null || IsRejected(response) ? positions : [])

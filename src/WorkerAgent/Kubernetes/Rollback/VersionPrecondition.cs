@@ -9,18 +9,15 @@ internal static class VersionPrecondition
 {
     private const string Field = "resourceVersion";
     private const string FieldPointer = "/metadata/" + Field;
-    private const int MaxProtobufFields = 10_000;
-
-    // Protobuf field numbers: the object in its envelope, the metadata in any object, and the version in the metadata.
-    private const int ObjectNumber = 2;
-    private const int MetadataNumber = 1;
-    private const int VersionNumber = 6;
 
     /// <summary>Returns the conditional request, or null if it has its own precondition or a body that cannot be edited, such as YAML.</summary>
     internal static KubernetesRequest? TryAdd(KubernetesRequest request, string version)
     {
         if (request.ContentType == DryRunEnforcer.ProtobufType)
-            return AddToProtobuf(request.Body.Span, version) is { } message ? request with { Body = message } : null;
+        {
+            var hasNone = ProtobufMetadata.Read(request.Body.Span, ProtobufMetadata.ResourceVersion) is "";
+            return hasNone ? request with { Body = ProtobufMetadata.TrySet(request.Body.Span, ProtobufMetadata.ResourceVersion, version) } : null;
+        }
         var isDelete = request.Info.Method == HttpMethod.Delete;
         var body = isDelete && request.Body.IsEmpty ? ConvertDeleteQuery(request.Info) : DryRunEnforcer.ParseJson(request.Body);
         var isAdded = body switch
@@ -67,21 +64,4 @@ internal static class VersionPrecondition
         operations.Add((JsonNode)new JsonObject { ["op"] = "add", ["path"] = FieldPointer, ["value"] = version });
         return true;
     }
-
-    // Protobuf merges repeated occurrences of a message field, so appending a second metadata field sets the version and keeps the rest.
-    private static byte[]? AddToProtobuf(ReadOnlySpan<byte> body, string version)
-    {
-        var envelope = body.StartsWith(ProtobufCodec.Magic) ? ProtobufCodec.ReadFields(body[ProtobufCodec.Magic.Length..], MaxProtobufFields) : null;
-        if (envelope is null || envelope.Exists(field => field.Bytes is null)
-            || ReadMessage(ReadMessage(envelope, ObjectNumber), MetadataNumber) is not { } metadata
-            || metadata.Exists(field => field is { Number: VersionNumber, Bytes.Length: > 0 }))
-            return null;
-        var addition = ProtobufCodec.WriteField(MetadataNumber, ProtobufCodec.WriteField(VersionNumber, Encoding.UTF8.GetBytes(version)));
-        var fields = envelope.SelectMany(field =>
-            ProtobufCodec.WriteField(field.Number, field.Number == ObjectNumber ? [.. field.Bytes!, .. addition] : field.Bytes!));
-        return [.. ProtobufCodec.Magic, .. fields];
-    }
-
-    private static List<ProtobufField>? ReadMessage(List<ProtobufField>? parent, int number) =>
-        parent?.FindAll(field => field.Number == number) is [{ Bytes: { } message }] ? ProtobufCodec.ReadFields(message, MaxProtobufFields) : null;
 }

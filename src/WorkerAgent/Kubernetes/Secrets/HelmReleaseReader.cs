@@ -29,6 +29,13 @@ internal static class HelmReleaseReader
         }
     }
 
+    /// <summary>Returns the number of the revision that the Secret records, or 0.</summary>
+    internal static int ReadNumber(JsonObject secret) =>
+        int.TryParse(secret.FindText("metadata", "labels", "version"), CultureInfo.InvariantCulture, out var number) ? number : 0;
+
+    /// <summary>Returns the YAML documents of the release, without its hooks.</summary>
+    internal static string[] ListManifests(JsonObject secret) => ("\n" + ReadRelease(secret).FindText("manifest")).Split("\n---\n");
+
     /// <summary>Names the hooks that a rollback to the release runs.</summary>
     internal static IEnumerable<string> ListRollbackHooks(JsonObject secret) =>
         from hook in ReadRelease(secret).Find("hooks") as JsonArray ?? []

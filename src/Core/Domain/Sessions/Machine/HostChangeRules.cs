@@ -13,8 +13,16 @@ internal static class HostChangeRules
     /// <summary>Returns what the worker must know about the other steps and its approval, or null if that is nothing.</summary>
     public static HostChangeScope? CreateScope(Session session, PlannedStep step, bool isRollback)
     {
+        var scope = CreateChangeScope(session, step, isRollback);
         if (ReplicaDeletionRules.NeedsTwoApprovals(session, step))
-            return new(GetRunKey(session)) { CanDeleteLastReplica = true };
+            scope = (scope ?? new(GetRunKey(session))) with { CanDeleteLastReplica = true };
+        if (session.Steps[step.Number - 1].LockedNamespaces is { IsDefaultOrEmpty: false } locked && session.Run is not { IsInspection: true })
+            scope = (scope ?? new(GetRunKey(session))) with { LockedNamespaces = locked };
+        return scope;
+    }
+
+    private static HostChangeScope? CreateChangeScope(Session session, PlannedStep step, bool isRollback)
+    {
         if (step is { HostChange: null, Guard: null, Inspection: null })
             return RefusedUndoRules.CanRunUnsaved(session, step) ? new(GetRunKey(session)) { CanRunUnsaved = true } : null;
         var scope = HealthRules.AddToScope(new(GetRunKey(session)), session, step.Number, isRollback);

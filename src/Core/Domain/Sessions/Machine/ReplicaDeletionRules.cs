@@ -5,22 +5,29 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Policy plans one approval for deleting a pod. Unless the cluster confirms a spare replica, the request asks two people.</summary>
+/// <summary>
+/// Policy plans one approval for deleting pods. Unless the cluster confirms a spare replica, or that all of them have ended, the request asks two
+/// people.
+/// </summary>
 internal static class ReplicaDeletionRules
 {
-    private static readonly RuleHit Unconfirmed =
+    private static readonly RuleHit OnlyReplica =
         new("two-key.only-replica", "Deleting a pod needs two approvals, unless Cavra has seen another ready replica of its Deployment.");
 
+    private static readonly RuleHit RunningPods =
+        new("two-key.running-pods", "Deleting pods needs two approvals, unless Cavra has seen that all of them have ended.");
+
     public static bool NeedsTwoApprovals(Session session, PlannedStep step) =>
-        KubeStepRules.NeedsSpareReplica(step)
-        && session.Steps[step.Number - 1].Inspection?.Findings is not { IsSpareReplica: true };
+        (KubeStepRules.NeedsSpareReplica(step) || KubeStepRules.NeedsEndedPods(step))
+        && session.Steps[step.Number - 1].Inspection?.Findings is not ({ IsSpareReplica: true } or { HasOnlyEndedPods: true });
 
     public static (string Quorum, ImmutableArray<RuleHit> Rules) Apply(
         Session session, ImmutableArray<int> steps, string quorum, ImmutableArray<RuleHit> rules)
     {
-        if (rules.Contains(Unconfirmed) || !steps.Any(number => NeedsTwoApprovals(session, session.Plan.Steps[number - 1])))
+        var unconfirmed = steps.Select(number => session.Plan.Steps[number - 1]).FirstOrDefault(step => NeedsTwoApprovals(session, step));
+        if (unconfirmed is null || rules.Contains(OnlyReplica) || rules.Contains(RunningPods))
             return (quorum, rules);
         var required = quorum == QuorumExpression.OneApprover.Text ? QuorumExpression.TwoKeys : QuorumExpression.Parse(quorum).WithTwoKeys();
-        return (required.Text, [Unconfirmed, .. rules]);
+        return (required.Text, [KubeStepRules.NeedsSpareReplica(unconfirmed) ? OnlyReplica : RunningPods, .. rules]);
     }
 }

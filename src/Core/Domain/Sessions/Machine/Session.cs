@@ -135,6 +135,9 @@ internal sealed record Session
     /// </summary>
     public bool HoldsTargets { get; init; }
 
+    /// <summary>Whether the session has asked for its locks, after which no dry run changes them.</summary>
+    public bool HasChosenLocks { get; init; }
+
     /// <summary>Whether the run has given up its locks to follow a log. Only an undo can then reverse its changes.</summary>
     public bool HasFinishedChanges { get; init; }
 

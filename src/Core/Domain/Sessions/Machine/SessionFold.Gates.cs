@@ -97,6 +97,7 @@ internal static partial class SessionFold
             yield return ApprovalStep.FromPlannedStep(step, RefusedUndoRules.Apply(fields, session, worstUndo), effect) with
             {
                 Label = labels?.FindLabel(step),
+                Targets = NamespaceLockRules.GetTargets(session, step),
                 ServesStep = labels?.FindServedStep(step),
                 PreviewedBy = labels?.FindPreviewStep(step),
                 Rollback = copies[0].GetDisplayRollback(),

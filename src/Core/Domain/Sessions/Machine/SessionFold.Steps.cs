@@ -8,6 +8,8 @@ internal static partial class SessionFold
 {
     private static Session ApplyPolicyDecided(Session session, PolicyDecided e)
     {
+        if (e.Targets is not null && !session.HasChosenLocks)
+            session = session with { HasChosenLocks = true };
         if (e is { AssignmentId: null, Targets: not null })
             return session with
             {
@@ -85,12 +87,14 @@ internal static partial class SessionFold
     private static Session ApplyStepEnded(Session session, RunEnded e, StepState state, StepReason? reason)
     {
         var updated = ShellStateFold.RecordChanges(RecordStepResult(session, e, state, reason), e);
+        if (session.Plan.Steps[e.Step!.Value - 1].IsDryRun)
+            updated = NamespaceLockRules.Choose(updated, e.Step.Value, e.Findings);
         return updated with
         {
             // A step can end without being dispatched, for example if it is denied.
             Cursor = e.Step!.Value,
             ActedOn = updated.ActedOn.Union(
-            SessionTargetRules.GetAffectedTargets(updated.Plan.Steps[e.Step!.Value - 1], updated.Steps[e.Step.Value - 1]))
+            SessionTargetRules.GetAffectedTargets(updated, e.Step.Value))
         };
     }
 

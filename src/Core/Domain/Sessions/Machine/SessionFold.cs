@@ -88,12 +88,12 @@ internal static partial class SessionFold
         StepStarted e => ApplyStepStarted(session, e),
         InspectionStarted e => InspectionFold.ApplyStarted(MarkPlacementHeld(session, e.OccurredAt), e),
         InspectionOutput e => InspectionFold.ApplyOutput(session, e),
-        InspectionEnded e => InspectionFold.ApplyEnded(session, e),
+        InspectionEnded e => NamespaceLockRules.Choose(InspectionFold.ApplyEnded(session, e), e.Step!.Value, e.Findings),
         StepOutput e => ApplyStepOutput(session, e),
         StepHosts e => StepHostFold.ApplyHostProgress(MarkPlacementHeld(session, e.OccurredAt), e),
         StepFileChanged e => session with { Run = session.Run! with { LastStreamSeq = e.StreamSeq } },
         StepRowsChanged e => session with { Run = session.Run! with { LastStreamSeq = e.StreamSeq } },
-        StepKubernetesRequest e => session with { Run = session.Run! with { LastStreamSeq = e.StreamSeq } },
+        StepKubernetesRequest e => ChangedObjectFold.Apply(session, e),
         StepCompleted e => ApplyStepCompleted(session, e),
         StepFailed e => ApplyStepEnded(e.Reason is StepReason.ValueMissing or StepReason.Unreachable
             ? MarkPlacementHeld(session, e.OccurredAt)
@@ -119,7 +119,7 @@ internal static partial class SessionFold
             RollbackIfStoppedBy = e.RollbackIfStoppedBy,
             PauseRequested = null,
             Takeovers = [],
-            HoldsTargets = session.HoldsTargets && session.ActedOn.IsSupersetOf(SessionTargetRules.GetPlanTargets(session.Plan)),
+            HoldsTargets = session.HoldsTargets && session.ActedOn.IsSupersetOf(SessionTargetRules.GetAllLocks(session)),
         };
 
     private static Session ApplyDirective(Session session, SessionDirective e)

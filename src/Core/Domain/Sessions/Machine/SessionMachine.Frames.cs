@@ -145,6 +145,9 @@ internal static partial class SessionMachine
         var execution = turn.Session.Run!;
         if (frame.LastStreamSeq > execution.LastStreamSeq)
             return SessionTurn.CreateRefusal(ApiError.OutOfOrder, $"output chunk {execution.LastStreamSeq + 1} is missing", execution.LastStreamSeq);
+        // A server of an earlier release would lock the whole cluster for the same events.
+        if (frame.Findings is { Namespaces.IsDefault: false } findings && !turn.DecisionContext.Supports(FormatFeature.NamespaceLocks))
+            frame = frame with { Findings = findings with { Namespaces = default } };
         if (execution.IsInspection)
             return HandleInspectionResult(turn, frame);
         if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame.Hosts) is { } unknownHost)

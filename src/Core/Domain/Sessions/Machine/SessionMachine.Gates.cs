@@ -70,7 +70,7 @@ internal static partial class SessionMachine
             EscalatedFrom = breached?.Id,
             GrantExtension = GrantExtensionRules.FindOffer(session, steps, quorum, turn.DecisionContext),
             GivesTargetsBack = turn.DecisionContext.Supports(FormatFeature.YieldedLocks) && session.HoldsTargets
-                && !SessionTargetRules.GetChangedTargets(session).IsSupersetOf(SessionTargetRules.GetPlanTargets(session.Plan)),
+                && !SessionTargetRules.GetChangedTargets(session).IsSupersetOf(SessionTargetRules.GetAllLocks(session)),
         });
     }
 

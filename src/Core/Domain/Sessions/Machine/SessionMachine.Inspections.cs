@@ -29,8 +29,9 @@ internal static partial class SessionMachine
         }
 
         var started = CreateInspectionStarted(turn, progress.Number);
+        var timeout = session.Plan.Steps[progress.Number - 1].Cluster is null ? StepEstimate.Timeout : StepEstimate.ClusterTimeout;
         if (progress.Estimate is not null)
-            started = started with { ResultBy = turn.Now + StepEstimate.Timeout + turn.Options.ResultGracePeriod };
+            started = started with { ResultBy = turn.Now + timeout + turn.Options.ResultGracePeriod };
         turn.EmitEvent(started);
         return true;
     }
@@ -94,7 +95,8 @@ internal static partial class SessionMachine
         if (frame.Findings?.Refusal is { } refusal)
         {
             isRefusal = true;
-            frame = frame with { Reason = StepReason.CredentialError, Detail = refusal };
+            var reason = frame.Reason == StepReason.ExpectationFailed ? StepReason.ExpectationFailed : StepReason.CredentialError;
+            frame = frame with { Reason = reason, Detail = refusal };
         }
 
         if (run.Stop is { Pauses: false } stop)

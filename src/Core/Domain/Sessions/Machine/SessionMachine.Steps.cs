@@ -200,7 +200,7 @@ internal static partial class SessionMachine
             Approvals = approvals.IsEmpty ? null : approvals,
             AssignmentId = session.Placement.Assignment,
             ResultBy = turn.Now + StepTimeoutCalculator.GetMaxDuration(step, isRollback: false) + turn.Options.ResultGracePeriod,
-            Targets = step.Locks.IsDefaultOrEmpty ? null : step.Locks,
+            Targets = step.Locks.IsDefaultOrEmpty ? null : NamespaceLockRules.GetLocks(session, step),
         });
     }
 

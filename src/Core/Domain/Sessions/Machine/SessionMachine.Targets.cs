@@ -39,7 +39,7 @@ internal static partial class SessionMachine
         var step = session.Plan.Steps[number - 1];
         var locks = turn.DecisionContext.Targets?.Locks ?? [];
         ImmutableArray<RuleHit> rules = locks.IsEmpty
-            ? [new("target.locked", $"waiting for {string.Join(", ", step.Locks)}")]
+            ? [new("target.locked", $"waiting for {string.Join(", ", NamespaceLockRules.GetLocks(session, step))}")]
             : [.. locks.Select(l => new RuleHit("target.locked", $"{l.Target} is locked by run {l.HeldBySession}"))];
         turn.EmitEvent(new PolicyDecided
         {
@@ -50,7 +50,7 @@ internal static partial class SessionMachine
             Revision = step.Decision.Revision,
             Digest = step.Digest,
             Attempt = session.Steps[number - 1].Attempt,
-            Targets = SessionTargetRules.GetPlanTargets(session.Plan),
+            Targets = SessionTargetRules.GetAllLocks(session),
             WaitUntil = turn.Now + turn.Options.TargetWaitTimeout,
             HeldBySession = turn.DecisionContext.Supports(FormatFeature.LockTakeovers) && !locks.IsEmpty ? locks[0].HeldBySession.Value : null,
             Detail = rules[0].Reason,

@@ -51,7 +51,7 @@ internal static partial class SessionMachine
                 {
                     To = SessionState.Paused,
                     Reason = SessionReason.TimedOut,
-                    Detail = $"timed out waiting for {string.Join(", ", SessionTargetRules.GetPlanTargets(turn.Session.Plan))}",
+                    Detail = $"timed out waiting for {string.Join(", ", SessionTargetRules.GetAllLocks(turn.Session))}",
                 }
             );
         else

@@ -15,12 +15,12 @@ internal static class SessionTargetRules
 {
     public static ImmutableSortedSet<string> EmptySet { get; } = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
-    /// <summary>Returns the plan's distinct targets in sorted order. They are locked together.</summary>
-    public static ImmutableArray<string> GetPlanTargets(SessionPlan plan)
+    /// <summary>Returns the distinct targets of all steps in sorted order. They are locked together.</summary>
+    public static ImmutableArray<string> GetAllLocks(Session session)
     {
         var all = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var step in plan.Steps)
-            if (!step.Locks.IsDefaultOrEmpty) all.UnionWith(step.Locks);
+        foreach (var step in session.Plan.Steps)
+            if (!step.Locks.IsDefaultOrEmpty) all.UnionWith(NamespaceLockRules.GetLocks(session, step));
         return [.. all];
     }
 
@@ -28,7 +28,7 @@ internal static class SessionTargetRules
     public static ImmutableArray<string> GetAcquiredTargets(Session? before, Session after)
     {
         if (before is null) return [];
-        if (after.HoldsTargets && !before.HoldsTargets) return GetPlanTargets(after.Plan);
+        if (after.HoldsTargets && !before.HoldsTargets) return GetAllLocks(after);
         return after.YieldedTargets.IsEmpty ? [.. before.YieldedTargets] : [];
     }
 
@@ -58,7 +58,7 @@ internal static class SessionTargetRules
         if (previews.Count == 0) return session.ActedOn;
         return session.ActedOn.Intersect(steps
             .Where(s => !s.Locks.IsDefaultOrEmpty && session.Steps[s.Number - 1].Dispatched && !(s.StepId is { } id && previews.Contains(id)))
-            .SelectMany(s => s.Locks));
+            .SelectMany(s => NamespaceLockRules.GetLocks(session, s)));
     }
 
     private static bool IsWaitingForPerson(Session session) =>
@@ -67,12 +67,14 @@ internal static class SessionTargetRules
     /// <summary>
     /// Returns the targets that a finished attempt may have acted on: the hosts where the step ran, and all of its other targets.
     /// </summary>
-    public static IEnumerable<string> GetAffectedTargets(PlannedStep step, StepProgress progress)
+    public static IEnumerable<string> GetAffectedTargets(Session session, int number)
     {
+        var step = session.Plan.Steps[number - 1];
+        var progress = session.Steps[number - 1];
         if (step.Locks.IsDefaultOrEmpty || progress.IsUnchanged || progress.Outcome is null or StepOutcome.NotRun) return [];
         // A playbook can delegate tasks to any host of the step, including hosts that have not started yet.
         if (step.Hosts.IsDefaultOrEmpty || StepConnectorRegistry.FindByName(step.Connector ?? "") is { HandlesMultipleHosts: true })
-            return step.Locks;
+            return NamespaceLockRules.GetLocks(session, step);
         var untouched = step.Hosts.Where(h => progress.Hosts.GetValueOrDefault(h.Name) is not { MayHaveActed: true })
             .Select(h => TargetLockNames.ForHost(h.Name)).ToHashSet(StringComparer.Ordinal);
         return step.Locks.Where(target => !untouched.Contains(target));

@@ -140,6 +140,12 @@ internal sealed record StepProgress
 
     public ChangeFindings? Findings { get; init; }
 
+    /// <summary>The namespaces that the step locks instead of its cluster, or the default.</summary>
+    public ImmutableArray<string> LockedNamespaces { get; init; }
+
+    /// <summary>The Kubernetes objects that the step has changed. Null if they are too many, or are not all named.</summary>
+    public ImmutableSortedSet<string>? ChangedObjects { get; init; } = SessionTargetRules.EmptySet;
+
     /// <summary>Whether the step failed and no attempt left a change. The hosts' results prove this even if the step's result was lost.</summary>
     public bool IsUnchanged => State == StepState.Failed && !ActedBefore && (WasReportedUnchanged || StepHostFold.AreAllUnchanged(Hosts));
 

@@ -31,15 +31,28 @@ internal sealed class RevivedChangeFinder(IReadOnlyList<Session> undos, IReadOnl
         .Select(older => $"its undo would bring back {older.Change.Label}, which run {older.Undo} has undone")
         .FirstOrDefault();
 
-    /// <summary>Only the worker can tell whether both changes concern the same rows or objects.</summary>
-    public UndoPart AddEarlierUndo(UndoPart part, IEnumerable<RunChange> changes)
+    /// <summary>The events tell whether both changes concern the same Kubernetes objects. For rows, only the worker can tell.</summary>
+    /// <param name="canListObjects">Whether every worker knows <see cref="PlannedUndo.SharedObjects"/>.</param>
+    public UndoPart AddEarlierUndo(UndoPart part, IEnumerable<RunChange> changes, bool canListObjects)
     {
         if (part.IsWritten)
             return part;
+
         var saved = part.Undo.ListSavedSteps().Select(step => (step.Run, step.Step)).ToHashSet();
-        var older = changes.Where(change => change.Hosts is [null] && saved.Contains((change.Run.Id, change.Step.Number)))
-            .SelectMany(ListOlderChanges).ToList();
-        return older.Count == 0 ? part : part with { Undo = part.Undo with { EarlierUndo = older[0].Undo } };
+        var related = (
+            from change in changes
+            where change.Hosts is [null] && saved.Contains((change.Run.Id, change.Step.Number))
+            from older in ListOlderChanges(change)
+            let shared = ChangedObjectFold.FindShared(change, older.Change)
+            where shared is not { IsEmpty: true }
+            select (older.Undo, Shared: shared)).ToList();
+        if (related.Count == 0)
+            return part;
+
+        ImmutableArray<string> objects = canListObjects && related.TrueForAll(entry => entry.Shared is not null)
+            ? [.. related.SelectMany(entry => entry.Shared!).Distinct(StringComparer.Ordinal)]
+            : default;
+        return part with { Undo = part.Undo with { EarlierUndo = related[0].Undo, SharedObjects = objects } };
     }
 
     private IEnumerable<(SessionId Undo, RunChange Change)> ListOlderChanges(RunChange change) =>

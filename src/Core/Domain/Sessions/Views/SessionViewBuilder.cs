@@ -129,6 +129,7 @@ internal static class SessionViewBuilder
         return view with
         {
             Detail = step.Detail,
+            Targets = NamespaceLockRules.GetTargets(session, planned),
             Effect = RefusedUndoRules.Apply(view.Effect!, session, planned),
             Fields = RefusedUndoRules.Apply(view.Fields, session, planned),
             Inspection = InspectionFold.BuildView(session, planned),

@@ -64,7 +64,7 @@ internal static class SessionWaitExplainer
                 + FormatActorAndDetail(SessionViewBuilder.GetStoppedBy(session), session.Detail),
             _ when WindowRules.GetScheduledTime(session) > now => $"its start time, {session.Origin!.Window!.Describe()}",
             _ when session is { TargetsWaitSince: not null, Placement.Kind: PlacementKind.Seeking or PlacementKind.Held } => locks.IsEmpty
-                ? $"locked targets: {string.Join(", ", SessionTargetRules.GetPlanTargets(session.Plan))}"
+                ? $"locked targets: {string.Join(", ", SessionTargetRules.GetAllLocks(session))}"
                 : string.Join(", ", locks.Select(l => $"target {l.Target}, locked by run {l.HeldBySession}")),
             _ when session.Placement.Kind == PlacementKind.Seeking => session.Placement.NextTryAt > now
                 ? "the next attempt to assign a worker (the previous attempt failed)"
