@@ -8,7 +8,7 @@
 ARG SDK=mcr.microsoft.com/dotnet/sdk:10.0.401-noble
 ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0.12-noble
 ARG NODE=docker.io/library/node:22.20.0-slim
-ARG KUBECTL=registry.k8s.io/kubectl:v1.34.3
+ARG KUBECTL=registry.k8s.io/kubectl:v1.36.4
 ARG MICROMAMBA=docker.io/mambaorg/micromamba:2.3.2
 
 FROM ${KUBECTL} AS kubectl
