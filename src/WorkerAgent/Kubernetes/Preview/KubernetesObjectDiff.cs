@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Hosts.Diffs;
+using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
