@@ -31,6 +31,15 @@ public sealed partial class LiveHostDifferentialTests
         Assert.True(_faults.IsEmpty, $"{_faults.Count} faults\n{string.Join("\n\n", _faults.Take(20))}");
     }
 
+    [SshHostsFact]
+    public async Task Move_OfALinkAndThenOfOtherNames_IsRestored()
+    {
+        await using var host = new LiveHost();
+        await using var rig = await host.CreateRigAsync(sandbox);
+
+        await CompareTreeAsync(host, rig, "cd /srv/live; mv logs/*.log* dat? empty/", "ln -sf ../outside/a.conf /srv/live/logs/web.log.1");
+    }
+
     private static async Task CompareTreeAsync(LiveHost host, HostChangeRig rig, string script, string disturbance)
     {
         rig.Plan("root", HostChangeRig.FormatStep($"#!/bin/bash\nset -eu\n{script}", "preview: auto")).ShouldBeNull();
@@ -47,7 +56,8 @@ public sealed partial class LiveHostDifferentialTests
         if (hasAskedAgain)
         {
             (await host.RunAsync(ListTree)).ShouldBe(start);
-            await rig.RunAsync(1);
+            preview = await rig.RunAsync(1);
+            preview.Outcome.ShouldBe(StepOutcome.Succeeded, preview.Detail);
             result = await rig.RunAsync(2);
         }
 

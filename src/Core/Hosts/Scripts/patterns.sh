@@ -32,8 +32,18 @@ resolve_pattern() {
   if [ -d "$prefix/" ] && [ ! -r "$prefix/." ]; then refuse_found "$prefix" 'is a directory that cannot be read'; fi
   refuse_within_trees "$prefix" "$1"
   for path in $tree_paths $relinked; do
-    if is_within "$path" "$prefix"; then refuse "$1 may match what the step has just made or moved. Split it into two steps"; fi
+    if may_match "$path"; then refuse "$1 may match what the step has just made or moved. Split it into two steps"; fi
   done
+}
+
+# may_match PATH: a pattern for the names in one directory is unaffected by what happens under another name.
+may_match() {
+  is_within "$1" "$prefix" || return 1
+  local name="${1#"$prefix"/}" names="${pattern#"$prefix"/}"
+  case $names in */*) return 0 ;; esac
+  # shellcheck disable=SC2254
+  case ${name%%/*} in '' | $names | *[!\ -~]*) return 0 ;; esac
+  return 1
 }
 
 # for_each_match FUNCTION: in the command's locale, ? and [] can also match a character of several bytes.
