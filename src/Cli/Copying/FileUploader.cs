@@ -1,9 +1,7 @@
-using System.Security.Cryptography;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Copying;
 

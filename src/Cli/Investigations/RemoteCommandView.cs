@@ -51,8 +51,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
         var payload = envelope.Payload;
         var step = (int)(envelope.StepNumber ?? 0);
         var isDiff = _diffSteps.Contains(step);
-        _isTruncated |= !isDiff && payload.Truncated;
-        _isMasked |= !isDiff && payload.Redactions.Count > 0;
+        NoteAlterations(envelope, isDiff);
         PrintStepFailure(isReplaced: payload.ChangesWorker);
         _stopHint.Observe(envelope);
         PrepareOutput(envelope, step);
@@ -98,6 +97,12 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
                 PrintStatus("the command changed nothing, so it needs no rollback");
                 break;
         }
+    }
+
+    private void NoteAlterations(SessionEvent envelope, bool isDiff)
+    {
+        _isTruncated |= !isDiff && envelope.Payload.Truncated;
+        _isMasked |= !isDiff && envelope.Payload.Redactions.Count > 0;
     }
 
     /// <summary>A step's failure waits for the next event, which can say that another worker continues it.</summary>

@@ -42,8 +42,13 @@ public sealed class PodCopyScriptTests : IDisposable
     private async Task<(int ExitCode, byte[] Output)> RunAsync(FileCopy copy, byte[] input)
     {
         var command = PodCopyScript.ListArguments(copy).SkipWhile(word => word != "--").ToList();
-        var start = new ProcessStartInfo(command[1], command[2..]) { WorkingDirectory = _folder, RedirectStandardInput = true };
-        start.RedirectStandardOutput = true;
+        var start = new ProcessStartInfo(command[1], command[2..])
+        {
+            WorkingDirectory = _folder,
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        };
         using var process = Process.Start(start)!;
         await using (var stream = process.StandardInput.BaseStream)
             await stream.WriteAsync(input);

@@ -4,7 +4,6 @@ using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Policy.SensitiveReads;
-using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 

@@ -19,7 +19,8 @@ internal sealed class ClusterUndoRisks : IUndoRiskRules
     public bool MayShareObjects(PlannedStep step, PlannedStep other) => true;
 
     /// <summary>A controller replaces a deleted pod.</summary>
-    public bool IsMaintenance(PlannedStep step) => KubeEditFinder.DeletesOnlyPods(step.Command) || KubeCommandText.FindDeletedPod(step.Command) is not null;
+    public bool IsMaintenance(PlannedStep step) =>
+        KubeEditFinder.DeletesOnlyPods(step.Command) || KubeCommandText.FindDeletedPod(step.Command) is not null;
 
     public IEnumerable<string> ListWrittenPlaces(PlannedStep step) => [];
 

@@ -101,7 +101,8 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         }
 
         // The decoder still masks the text, and keeps its end.
-        await using var silent = new StepOutputPump((_, _) => ValueTask.CompletedTask, time, StepOutputPump.DefaultLimitBytes, CancellationToken.None);
+        await using var silent = new StepOutputPump(
+            (_, _) => ValueTask.CompletedTask, time, StepOutputPump.DefaultLimitBytes, CancellationToken.None);
         await silent.PumpStreamAsync(source, error);
     }
 

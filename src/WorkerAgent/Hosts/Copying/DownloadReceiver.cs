@@ -9,7 +9,9 @@ using Cavra.Actors.WorkerAgent.Kubernetes.Pods;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Copying;
 
-/// <summary>Streams a file of a host or pod, or the output of a command, to the server. The content reaches neither the step's output nor the worker's disk.</summary>
+/// <summary>
+/// Streams a file of a host or pod, or the output of a command, to the server. The content reaches neither the step's output nor the worker's disk.
+/// </summary>
 internal sealed class DownloadReceiver(CommandInvocation invocation, TimeProvider time)
 {
     private readonly TransferReporter _reporter = new(invocation, time);

@@ -9,7 +9,8 @@ internal static class CustomObjectCounter
 {
     private const int MaxNames = 20;
 
-    internal static async Task<string> DescribeAsync(KubernetesApiClient client, KubernetesRequestInfo definition, CancellationToken cancellationToken)
+    internal static async Task<string> DescribeAsync(
+        KubernetesApiClient client, KubernetesRequestInfo definition, CancellationToken cancellationToken)
     {
         var spec = (await client.GetAsync(definition.ObjectPath!, cancellationToken)).ParseObject().Find("spec");
         var version = PodSpec.ListItems(spec, "versions").FirstOrDefault(item => item.FindText("served") == "true").FindText("name");

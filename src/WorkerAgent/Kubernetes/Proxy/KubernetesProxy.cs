@@ -43,7 +43,8 @@ internal sealed class KubernetesProxy(
     private readonly SemaphoreSlim _bufferedRequestLock = new(1, 1);
 
     /// <summary>Collects the changes of a preview. Null in the other modes.</summary>
-    internal KubernetesPreviewRecorder? Preview { get; } = mode == KubernetesAccessMode.Preview ? preview ?? new(session.Client, session.Cluster) : null;
+    internal KubernetesPreviewRecorder? Preview { get; } =
+        mode == KubernetesAccessMode.Preview ? preview ?? new(session.Client, session.Cluster) : null;
 
     /// <summary>The paths of objects that must not be deleted. The client is told that they are gone.</summary>
     internal ImmutableArray<string> KeptPaths { get; init; } = [];

@@ -40,7 +40,8 @@ internal static class UpdateCombiner
         {
             var names = (operation.FindText("path") ?? "").Split('/').Skip(1).TakeWhile(name => name != "-" && !name.All(char.IsAsciiDigit))
                 .Select(name => name.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal)).ToList();
-            var parent = names.SkipLast(1).Aggregate((JsonNode?)fields, (node, name) => node is JsonObject map ? map[name] ??= new JsonObject() : null);
+            var parent = names.SkipLast(1)
+                .Aggregate((JsonNode?)fields, (node, name) => node is JsonObject map ? map[name] ??= new JsonObject() : null);
             if (parent is JsonObject found && names is [.., var last])
                 found[last] = true;
         }

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
-using Cavra.Actors.WorkerAgent.Kubernetes.Dependents;
 using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 using Cavra.Actors.WorkerAgent.Undo;
 

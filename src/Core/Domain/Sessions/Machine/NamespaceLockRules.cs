@@ -21,7 +21,8 @@ internal static class NamespaceLockRules
         if (session.HasChosenLocks || !canNarrow)
             return session;
 
-        return session.WithStep(step!.Number, progress => progress with { LockedNamespaces = findings?.Namespaces ?? default });
+        var namespaces = findings is { Namespaces.IsDefault: false } ? findings.Namespaces : [];
+        return session.WithStep(step!.Number, progress => progress with { LockedNamespaces = namespaces });
     }
 
     public static ImmutableArray<string> GetLocks(Session session, PlannedStep step) => Narrow(session, step, step.Locks);

@@ -140,8 +140,8 @@ internal sealed record StepProgress
 
     public ChangeFindings? Findings { get; init; }
 
-    /// <summary>The namespaces that the step locks instead of its cluster, or the default.</summary>
-    public ImmutableArray<string> LockedNamespaces { get; init; }
+    /// <summary>The namespaces that the step locks instead of its cluster, or none.</summary>
+    public ImmutableArray<string> LockedNamespaces { get; init; } = [];
 
     /// <summary>The Kubernetes objects that the step has changed. Null if they are too many, or are not all named.</summary>
     public ImmutableSortedSet<string>? ChangedObjects { get; init; } = SessionTargetRules.EmptySet;
