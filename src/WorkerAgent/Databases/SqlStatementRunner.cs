@@ -18,6 +18,7 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
 
     private readonly PlannedDatabase _database = context.Database;
     private readonly SqlResultWriter _results = context.Results;
+    private readonly OwnTimeouts _timeouts = new(session, context.Database.IsPostgres, context.Results.AddMessage);
 
     internal long ChangedRows { get; private set; }
 
@@ -68,6 +69,17 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
 
     /// <summary>Returns the line for the step's output, such as <c>3 rows</c>.</summary>
     internal async Task<string> RunAsync(SqlStatement statement, CancellationToken cancellationToken)
+    {
+        var restoreSql = await _timeouts.LiftAsync(statement.Text, cancellationToken);
+        var summary = await SendAsync(statement, cancellationToken);
+
+        // After a cancellation, PostgreSQL returns to a savepoint that still has the timeouts.
+        if (restoreSql is not null && session.IsOpen && !(IsAbandoned && _database.IsPostgres))
+            await session.ExecuteAsync(restoreSql, cancellationToken);
+        return summary;
+    }
+
+    private async Task<string> SendAsync(SqlStatement statement, CancellationToken cancellationToken)
     {
         IsAbandoned = false;
         Current = _database.IsPostgres

@@ -115,7 +115,7 @@ public sealed class DatabaseInstallationFixture : IAsyncLifetime
     internal Task WaitForSessionsAsync(int count, string condition = "true") => Poller.UntilAsync(async () =>
         await QueryAsync($"SELECT count(*) FROM pg_stat_activity WHERE usename <> 'postgres' AND {condition}") == $"{count}");
 
-    private Task<(int Code, string Output)> TryRunAsync(params string[] arguments) =>
+    internal Task<(int Code, string Output)> TryRunAsync(params string[] arguments) =>
         SystemTestCliRunner.RunCommandAsync(Installation, Installation.Data.Root, arguments).WaitAsync(TimeSpan.FromMinutes(1));
 }
 

@@ -71,6 +71,29 @@ public sealed class PostgresDbaTests(DatabaseInstallationFixture fixture) : IAsy
     }
 
     [Fact]
+    public async Task Show_TimeoutThatCavraSetsForItself_IsTheServers()
+    {
+        await _db.AdministerAsync($"ALTER DATABASE {_db.Name} SET lock_timeout = '7min'");
+        const string Sql = "SHOW lock_timeout; SELECT setting FROM pg_settings WHERE name = 'lock_timeout'; "
+            + "SELECT current_setting('lock_timeout') FROM jobs";
+
+        var (_, printed) = await fixture.TryRunAsync("sql", _db.Name, Sql, "--ticket", _db.Name);
+
+        printed.ShouldMatch(@"(?s)7min.*420000.*\b5s");
+        printed.ShouldContain("own session");
+    }
+
+    [Fact]
+    public async Task CreateTable_BeforeItsApproval_SaysWhoWillOwnIt()
+    {
+        await _db.GrantAsync("schema");
+
+        var run = await _db.SubmitAsync("CREATE TABLE refunds (id int)");
+
+        (await fixture.RunAsync("run", "logs", $"{run.Id}")).ShouldContain("owned by the write user");
+    }
+
+    [Fact]
     public async Task QueuedTransactions_WithSettingsAndQueries_ArePreviewedApprovedAndUndoneTogether()
     {
         const string Read = "SELECT sum(n) || ' ' || (SELECT mood FROM old.jobs) FROM jobs";

@@ -19,7 +19,8 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
         var steps = context.Invocation.Step.LaterSteps.Where(step => !step.IsDryRun && step.Database?.Name == context.Database.Name);
         if (await FindFailureAsync([.. steps], cancellationToken) is { } failure)
             return failure;
-        return await context.CompleteAsync(_isPartial ? "no problems found, but some SQL could not be fully checked\n" : "no problems found\n");
+        var summary = _isPartial ? "no problems found, but some SQL could not be fully checked\n" : "no problems found\n";
+        return await context.CompleteAsync(summary + DescribeOwner(steps));
     }
 
     /// <summary>Returns null unless one of the steps would fail.</summary>
@@ -42,7 +43,24 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
             text = "The SQL was not run, and only part of it could be checked. No problems were found.";
         else
             text = "The SQL was checked, but not run. No problems were found.";
-        return await context.CompleteAsync(text + "\n") with { HasPreviewGap = true };
+        return await context.CompleteAsync($"{text}\n{DescribeOwner([change])}") with { HasPreviewGap = true };
+    }
+
+    /// <summary>In PostgreSQL, a new table belongs to whoever creates it, even if all others belong to the application.</summary>
+    private string DescribeOwner(IEnumerable<PlannedStep> steps)
+    {
+        if (context.Database is not { IsPostgres: true, Writer: { } writer })
+            return "";
+
+        var statements = steps.SelectMany(step => SqlScript.Parse(step.Command, isPostgres: true, out _))
+            .Select(statement => SqlStatementAnalyzer.ListWords(statement.Text, isPostgres: true)).ToList();
+        var choosesOwner = statements.Exists(words =>
+            (words[0] == "set" && words.Any(word => word is "role" or "authorization")) || (words[0] == "alter" && words.Contains("owner")));
+        var createsTable = statements.Exists(words => words is ["create", .. var rest]
+            && rest.SkipWhile(word => word is "unlogged" or "materialized" or "or" or "replace").FirstOrDefault() is "table" or "view" or "sequence");
+        return createsTable && !choosesOwner
+            ? $"Warning: new tables, views and sequences will be owned by the write user ({writer.User}). Other roles need a grant to use them.\n"
+            : "";
     }
 
     private async Task<string?> FindProblemAsync(List<PlannedStep> steps, CheckScope scope, CancellationToken cancellationToken)
