@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
@@ -62,6 +63,8 @@ internal sealed class DatabaseConnectionFactory(StepExecution step, DatabaseLogi
         await OpenAsync(session, () => session.OpenAsync(_database.IsPostgres ? null : step.Timeout, cancellationToken));
         if (postgres is not null)
             await OpenAsync(session, () => PostgresSession.EnableDisconnectCheckAsync(postgres, cancellationToken));
+        else
+            await CheckSqlModeAsync(session, cancellationToken);
         return session;
     }
 
@@ -71,10 +74,31 @@ internal sealed class DatabaseConnectionFactory(StepExecution step, DatabaseLogi
     {
         var session = new MySqlSession(Request, CreateMySqlConnection(countsOnlyChanges: true)) { WriteNotice = _ => { } };
         await OpenAsync(session, () => session.OpenAsync(step.Timeout, cancellationToken));
+        await CheckSqlModeAsync(session, cancellationToken);
         return session;
     }
 
     public ValueTask DisposeAsync() => _postgres?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    /// <summary>Refuses a connection on which the typed SQL means something other than what was planned.</summary>
+    private async Task CheckSqlModeAsync(SqlSession session, CancellationToken cancellationToken)
+    {
+        ImmutableArray<PlannedStep> steps = SqlScript.IsPrecheck(step.Command) ? [step.Planned!, .. step.LaterSteps] : [step.Planned!];
+        var texts = steps.Where(each => each is { Undo: null, Database.HasRewrittenQuotes: true } && each.Database.Name == _database.Name)
+            .SelectMany(each => each.Command.Argv.Take(1).Concat(each.Rollback?.Command.Argv.Take(1) ?? [])).ToList();
+        if (texts.Count == 0)
+            return;
+
+        var mode = "";
+        await OpenAsync(session, async () => mode = (await session.QueryAsync(new("SELECT @@SESSION.sql_mode", []), cancellationToken))[0]);
+        if (texts.Select(text => MySqlQuotes.FindConflict(text, mode)).FirstOrDefault(found => found is not null) is not { } conflict)
+            return;
+
+        await session.DisposeAsync();
+        throw new StepStartException(
+            StepReason.ExpectationFailed,
+            $"the SQL escapes a quote with a backslash, but {_database.Name} has the SQL mode {conflict}. Write the quote twice instead");
+    }
 
     private async Task OpenAsync(IAsyncDisposable connection, Func<Task> open)
     {

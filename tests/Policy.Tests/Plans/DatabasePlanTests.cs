@@ -162,7 +162,7 @@ public sealed class DatabasePlanTests
     [InlineData("shop", "DO $$ BEGIN PERFORM md5(:'pw'); END $$", null, "does not use")]
     [InlineData("store", "PREPARE s FROM :'pw'; EXECUTE s", null, "can stand only")]
     [InlineData("store", "SET @code = :'pw'", null, "can stand only")]
-    [InlineData("store", @"SELECT 'a\'', :'pw'", null, "write ''")]
+    [InlineData("store", "SELECT /*! 1, */ :'pw'", null, "write ''")]
     [InlineData("shop", "UPDATE t SET a = :'pw', b = :'other'/*:secret*/", null, "has no value")]
     [InlineData("shop", "ALTER ROLE a PASSWORD :'pw'", "ALTER ROLE a PASSWORD :'pw'", "rollback cannot")]
     public void Secret_WhereItCouldBecomeCodeOrIsMissing_IsRefused(string database, string sql, string? rollback, string expected) =>

@@ -50,7 +50,52 @@ public sealed class MySqlRowSystemTests(DatabaseInstallationFixture fixture, ITe
         }
     }
 
+    [Fact]
+    public async Task Script_WithUseVariablesQueriesAndEscapedQuotes_ShowsTheRows_AndIsUndone()
+    {
+        var sql = $@"USE {_name}; SET @id = 1; UPDATE orders SET status = 'O\'Hara;' WHERE id = @id; SELECT COUNT(*) AS total FROM orders";
+
+        var (review, _, run) = await Table.RunAsync("terminal", sql);
+
+        review.ShouldMatch(@"(?s)can be undone.*- +1 +stuck\n *\+ +1 +O'Hara;.*total");
+        (await ReadAsync()).ShouldBe("O'Hara;,paid");
+        await UndoAsync((long)run["session_id"]!);
+        (await ReadAsync()).ShouldBe("stuck,paid");
+    }
+
     [Theory]
+    [InlineData(@"UPDATE orders SET status = 'O\'Hara'")]
+    [InlineData(@"ALTER TABLE orders COMMENT 'O\'Hara'")]
+    public async Task EscapedQuote_OnAServerWithoutEscapes_IsRefusedBeforeItsApproval(string sql)
+    {
+        await _server.ExecuteScalarAsync("SET GLOBAL sql_mode = CONCAT(@@sql_mode, ',NO_BACKSLASH_ESCAPES')");
+        try
+        {
+            (await fixture.RunFailingAsync("sql", _name, sql, "--ticket", _name)).ShouldContain("NO_BACKSLASH_ESCAPES");
+        }
+        finally
+        {
+            await _server.ExecuteScalarAsync("SET GLOBAL sql_mode = DEFAULT");
+        }
+    }
+
+    [Theory]
+    [InlineData("SHOW VARIABLES LIKE 'innodb_lock_wait_timeout'", "50")]
+    [InlineData("SELECT @@wait_timeout", "28800")]
+    [InlineData("SET lock_wait_timeout = 17; SELECT @@lock_wait_timeout", "17")]
+    [InlineData("SELECT @@wait_timeout FROM orders", "own session")]
+    public async Task Timeout_IsTheServersOrIsCalledCavrasOwn(string sql, string expected)
+    {
+        await fixture.RunAsync("db", "edit", _name, "--auto-approve-reads");
+
+        var (_, printed) = await fixture.TryRunAsync("sql", _name, sql, "--ticket", _name);
+
+        printed.ShouldMatch($@"\b{expected}\b");
+    }
+
+    [Theory]
+    [InlineData("SET foreign_key_checks = 0; UPDATE counters SET n = n + 1", "statement 1 ... foreign_key_checks")]
+    [InlineData("SET @step = 1; UPDATE counters SET n = n + @step", "InnoDB ... statement 2")]
     [InlineData("UPDATE counters SET n = n + 1", "InnoDB")]
     [InlineData("UPDATE counters SET n = n + 1 + SLEEP(0)", "known functions")]
     public async Task Change_WithoutAnUndo_SaysWhy_AndRunsOnceAfterItsApproval(string sql, string reason)

@@ -19,11 +19,18 @@ internal sealed partial class ReadOnlySqlParser
     /// <summary>Returns null for any other statement.</summary>
     public static MySqlChangeSyntax? ReadMySqlChange(string sql)
     {
-        if (SqlTokenizer.Tokenize(sql, SqlDialect.MySql) is not { IsStrict: true } tokens)
+        if (SqlTokenizer.Tokenize(sql, SqlDialect.MySql) is not { IsStrictForServer: true } tokens)
             return null;
         var parser = new ReadOnlySqlParser(tokens.Items, SqlDialect.MySql) { AllowsRowChanges = true, Source = sql, Ranges = tokens.Ranges };
         var change = parser.ReadChange();
         return parser.Current.Kind == SqlTokenKind.End ? change : null;
+    }
+
+    /// <summary>Returns whether the tokens are one query that calls only known functions.</summary>
+    public static bool IsMySqlQuery(IReadOnlyList<SqlToken> tokens)
+    {
+        var parser = new ReadOnlySqlParser(tokens, SqlDialect.MySql);
+        return parser.ParseQuery() && parser.Current.Kind == SqlTokenKind.End;
     }
 
     private MySqlChangeSyntax? ReadChange()

@@ -6,7 +6,7 @@ namespace Cavra.Actors.CommandAnalysis.Sql;
 internal static class SqlTableFinder
 {
     private static readonly FrozenSet<string> KnownStatements =
-        SqlVocabulary.CreateSet("select with table values explain insert update delete merge replace truncate set (");
+        SqlVocabulary.CreateSet("select with table values explain insert update delete merge replace truncate set use (");
 
     private static readonly FrozenSet<string> ListStarts =
         SqlVocabulary.CreateSet("from join straight_join update into table truncate using insert replace");
@@ -22,7 +22,7 @@ internal static class SqlTableFinder
     {
         var result = SqlTokenizer.Tokenize(statement, dialect);
         var tokens = result.Items;
-        if (!result.IsStrict || tokens.Count == 0 || !KnownStatements.Contains(tokens[0].Text))
+        if (!result.IsStrictForServer || tokens.Count == 0 || !KnownStatements.Contains(tokens[0].Text))
             return null;
         var tables = new List<string>();
         var outerLists = new Stack<bool>();

@@ -60,4 +60,7 @@ internal sealed record SqlTokenizeResult(IReadOnlyList<SqlToken> Items, bool IsA
 {
     /// <summary>The position of each token in the text.</summary>
     public IReadOnlyList<Range> Ranges { get; init; } = [];
+
+    /// <summary>Like <see cref="IsStrict"/>, for a UTF-8 text that reaches the server without passing through a command-line client.</summary>
+    public bool IsStrictForServer { get; init; }
 }

@@ -24,6 +24,7 @@ internal sealed class SqlTokenizer
     private int _position;
     private bool _isAmbiguous;
     private bool _isUnusual;
+    private bool _mayMisleadClient;
 
     private SqlTokenizer(string text, SqlDialect dialect) => (_text, _dialect) = (text, dialect);
 
@@ -33,7 +34,7 @@ internal sealed class SqlTokenizer
 
     public static SqlTokenizeResult Tokenize(string text, SqlDialect dialect)
     {
-        var tokenizer = new SqlTokenizer(text, dialect) { _isUnusual = HasUnusualCharacters(text) };
+        var tokenizer = new SqlTokenizer(text, dialect) { _isUnusual = HasControlCharacters(text), _mayMisleadClient = DependsOnEncoding(text) };
         var ranges = new List<Range>();
         while (tokenizer._position < text.Length)
         {
@@ -43,15 +44,22 @@ internal sealed class SqlTokenizer
                 ranges.Add(start..Math.Min(tokenizer._position, text.Length));
         }
 
-        return new SqlTokenizeResult(tokenizer._tokens, tokenizer._isAmbiguous, !tokenizer._isAmbiguous && !tokenizer._isUnusual) { Ranges = ranges };
+        var isStrict = !tokenizer._isAmbiguous && !tokenizer._isUnusual;
+        return new(tokenizer._tokens, tokenizer._isAmbiguous, isStrict && !tokenizer._mayMisleadClient)
+        {
+            Ranges = ranges,
+            IsStrictForServer = isStrict,
+        };
     }
 
-    /// <summary>Finds control characters, and backslashes or backticks that encodings such as GBK would merge into the character before.</summary>
-    private static bool HasUnusualCharacters(string text) => text.Index().Any(c => c.Item switch
+    /// <summary>Finds backslashes or backticks that encodings such as GBK would merge into the character before.</summary>
+    private static bool DependsOnEncoding(string text) =>
+        text.Index().Any(c => c is { Item: '\\' or '`', Index: > 0 } && !char.IsAscii(text[c.Index - 1]));
+
+    private static bool HasControlCharacters(string text) => text.Index().Any(c => c.Item switch
     {
         '\t' or '\n' => false,
         '\r' => !text.AsSpan(c.Index).StartsWith("\r\n"),
-        '\\' or '`' => c.Index > 0 && !char.IsAscii(text[c.Index - 1]),
         _ => char.IsControl(c.Item),
     });
 
@@ -139,7 +147,8 @@ internal sealed class SqlTokenizer
     {
         // The mysql client scans comments with its own rules before the server sees them.
         var content = _text.AsSpan(_position + 1, end - _position - 1);
-        _isUnusual |= IsMySql && (content.ContainsAny("'\"`\\;") || content.Contains("/*", StringComparison.Ordinal));
+        _mayMisleadClient |= IsMySql && content.ContainsAny("'\"`\\;");
+        _isUnusual |= IsMySql && content.Contains("/*", StringComparison.Ordinal);
         _position = end;
     }
 

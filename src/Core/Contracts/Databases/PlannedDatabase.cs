@@ -91,6 +91,10 @@ public sealed record PlannedDatabase
     [Id(860), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SqlSecrets? Secrets { get; init; }
 
+    /// <summary>Whether planning has read a backslash before a quote as an escape, so the server's SQL mode must agree. Default: false.</summary>
+    [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasRewrittenQuotes { get; init; }
+
     [JsonIgnore]
     public bool IsPostgres => Url.StartsWith("postgres", StringComparison.Ordinal);
 

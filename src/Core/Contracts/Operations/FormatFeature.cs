@@ -169,6 +169,7 @@ public static class FormatFeature
     public const int ClusterTransfers = FormatLevel.Twelfth;
     public const int EndedPodDeletions = FormatLevel.Twelfth;
     public const int GitResetsAndSubmodules = FormatLevel.Twelfth;
+    public const int MySqlScripts = FormatLevel.Twelfth;
     public const int NamespaceLocks = FormatLevel.Twelfth;
     public const int PullChecks = FormatLevel.Twelfth;
     public const int RepeatedOccurrences = FormatLevel.Twelfth;

@@ -112,5 +112,6 @@ internal static class DatabaseStepFields
         string.Create(CultureInfo.InvariantCulture, $"{database.MaxResultRows}/{database.MaxRows}"),
         .. database.Labels.SelectMany(label => new[] { label.Key, label.Value }),
         .. database.Secrets is { } secrets ? [string.Join(' ', ["secrets", secrets.Digest, .. secrets.Names])] : Array.Empty<string>(),
+        .. database.HasRewrittenQuotes ? ["rewritten-quotes"] : Array.Empty<string>(),
     ];
 }

@@ -30,8 +30,8 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
         if (step.Database is { } name && Resolve(InputSubstitution.SubstituteInputs(name, inputs), ref problem, out cause) is { } database)
         {
             database = database with { CanWrite = NeedsWriter(planned, step, database.IsPostgres), MaxRows = step.MaxRows };
-            database = database with { Secrets = step.SqlSecrets };
-            problem ??= SqlSecretReferences.FindProblem(planned, database) ?? ValidateStep(planned, database);
+            database = database with { Secrets = step.SqlSecrets, HasRewrittenQuotes = step.HasRewrittenQuotes };
+            problem ??= SqlSecretReferences.FindProblem(planned, database) ?? ValidateStep(planned, database) ?? ValidateMySql(planned, database);
             planned = planned with { Database = database, Credentials = ListCredentials(planned, database) };
         }
 
@@ -71,6 +71,20 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
         if (database is { CanWrite: true, MaxRows: not null } && !statements.All(s => SqlScript.HasRowCount(s, database.IsPostgres)))
             problem ??= "max_rows works only with statements that start with INSERT, UPDATE, DELETE, MERGE or REPLACE, and on MariaDB without RETURNING.";
         return problem;
+    }
+
+    /// <summary>Refuses the forms that need upgraded workers, and escaped quotes that planning has not replaced.</summary>
+    private string? ValidateMySql(PlannedStep planned, PlannedDatabase database)
+    {
+        if (database.IsPostgres || planned.Undo is not null)
+            return null;
+
+        var capturesRows = (planned with { Database = database }).CapturesRows;
+        if (capturesRows && !request.Supports(FormatFeature.MySqlScripts) && MySqlRowScript.IsExtended(planned.Command))
+            return "Until all servers and workers are upgraded, a MySQL preview or automatic rollback can contain only changes to rows.";
+
+        StepCommand[] commands = planned.Rollback is { Automatic: false } rollback ? [planned.Command, rollback.Command] : [planned.Command];
+        return commands.Select(command => SqlScript.FindUnclearEnd(command.Argv[0], isPostgres: false)).FirstOrDefault(found => found is not null);
     }
 
     private static string? ValidateRollback(PlannedStep planned, PlannedDatabase database) =>

@@ -4,30 +4,79 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
-/// <summary>Recognizes the MySQL and MariaDB statements that can be tried and rolled back, as far as their text tells (ADR 52).</summary>
+/// <summary>Recognizes the MySQL and MariaDB scripts that can be tried and rolled back, as far as their text tells (ADR 52).</summary>
 public static class MySqlRowScript
 {
     /// <summary>The capability of a worker that previews and undoes such statements.</summary>
     internal const string Capability = "mysql-rows";
 
-    /// <summary>Completes a sentence about SQL that has no preview or undo.</summary>
-    public const string SupportedClause = "each statement must be an INSERT, REPLACE, UPDATE or DELETE of one table that calls only known functions";
+    private const int MaxExcerptLength = 60;
 
-    /// <summary>Returns the parts of each statement, or null if one is not such a change.</summary>
-    public static List<MySqlChangeSyntax>? Parse(IEnumerable<string> statements)
+    /// <summary>Returns the part for each statement, or null with a clause that names the first one that prevents a preview.</summary>
+    /// <param name="schema">The only schema that <c>USE</c> may select, or null for any.</param>
+    public static List<MySqlScriptPart>? Parse(IReadOnlyList<string> statements, string? schema, out string? obstacle)
     {
-        var changes = statements.Select(ReadOnlySqlParser.ReadMySqlChange).ToList();
-        return changes.Count == 0 || changes.Contains(null) ? null : [.. changes.OfType<MySqlChangeSyntax>()];
+        var parts = new List<MySqlScriptPart>();
+        foreach (var (index, statement) in statements.Index())
+        {
+            var part = MySqlPartReader.Read(statement);
+            if (FindObstacle(statement, part, parts.LastOrDefault(), schema) is { } reason)
+            {
+                obstacle = $"{(statements.Count == 1 ? "the statement" : FormatStatement(index, statement))} {reason}";
+                return null;
+            }
+
+            parts.Add(part!);
+        }
+
+        obstacle = parts.Exists(part => part.Change is not null) ? null : "no statement changes rows";
+        return obstacle is null ? parts : null;
     }
 
-    internal static bool IsRowChange(StepCommand command) => Parse(ListStatements(command)) is not null;
+    /// <summary>Returns whether a statement starts like a change to rows.</summary>
+    public static bool StartsLikeChange(string statement) =>
+        SqlStatementAnalyzer.ListWords(statement, isPostgres: false) is ["insert" or "replace" or "update" or "delete", ..];
 
-    internal static bool ChangesOnlyRows(string sql) => Parse(SqlScript.SplitText(sql, isPostgres: false)) is not null;
+    /// <summary>Returns why the command has no preview in the database at a URL, or null.</summary>
+    internal static string? FindObstacle(StepCommand command, string url)
+    {
+        Parse(ListStatements(command), Uri.UnescapeDataString(new Uri(url).AbsolutePath.TrimStart('/')), out var obstacle);
+        return obstacle;
+    }
 
-    /// <summary>Returns whether any statement starts like a change to rows.</summary>
-    internal static bool AppearsToChangeRows(StepCommand command) => ListStatements(command)
-        .Any(text => SqlStatementAnalyzer.ListWords(text, isPostgres: false) is ["insert" or "replace" or "update" or "delete", ..]);
+    /// <summary>Returns whether a worker of release 1.2.0 would reject a script that has a preview now.</summary>
+    internal static bool IsExtended(StepCommand command) => ListStatements(command)
+        .Exists(text => !StartsLikeChange(text) || !SqlTokenizer.Tokenize(text, SqlDialect.MySql).IsStrict);
 
-    private static IEnumerable<string> ListStatements(StepCommand command) =>
-        SqlScript.Parse(command, isPostgres: false, out _).Select(statement => statement.Text);
+    internal static bool ChangesOnlyRows(string sql) => Parse(SqlScript.SplitText(sql, isPostgres: false), schema: null, out _) is not null;
+
+    internal static bool AppearsToChangeRows(StepCommand command) => ListStatements(command).Exists(StartsLikeChange);
+
+    private static string? FindObstacle(string statement, MySqlScriptPart? part, MySqlScriptPart? previous, string? schema) => part switch
+    {
+        { Kind: MySqlPartKind.Schema } when schema is not null && part.Name != schema => $"leaves the database {schema}",
+        { Kind: MySqlPartKind.RowCount } when previous?.Change is null => "does not directly follow a change",
+        not null => null,
+        _ => SqlStatementAnalyzer.ListWords(statement, isPostgres: false) switch
+        {
+            ["set", ['@', not '@', ..], ..] => "must set only variables, and call only known functions",
+            ["set", ..] => "may change how text is read or rows are written",
+            ["select", ..] => "must be a query that calls only known functions and sets no variable",
+            _ => "must be an INSERT, REPLACE, UPDATE or DELETE of one table that calls only known functions",
+        },
+    };
+
+    private static string FormatStatement(int index, string statement)
+    {
+        var start = SqlTokenizer.Tokenize(statement, SqlDialect.MySql).Ranges[0].Start;
+        var text = SqlSecretReferences.HideMarkers(statement[start..]).ReplaceLineEndings(" ");
+
+        // A cut inside a string could defeat the masking of a secret in it.
+        var length = text.AsSpan().IndexOfAny('\'', '"') is >= 0 and var quote ? Math.Min(quote, MaxExcerptLength) : MaxExcerptLength;
+        var excerpt = text.Length <= length ? text : string.Concat(text[..length].EnumerateRunes()) + "...";
+        return FormattableString.Invariant($"statement {index + 1} (`{excerpt}`)");
+    }
+
+    private static List<string> ListStatements(StepCommand command) =>
+        [.. SqlScript.Parse(command, isPostgres: false, out _).Select(statement => statement.Text)];
 }

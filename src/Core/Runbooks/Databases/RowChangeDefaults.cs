@@ -27,23 +27,27 @@ internal static class RowChangeDefaults
         bool IsEligible(RunbookStep step) =>
             step is { Database: { } name, Rollback: null or { IsAutomatic: true }, Irreversible: false, Wave: null }
             && databases.GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is { AllowPreviews: true } database
-            && CanPreview(request, step, database.IsPostgres);
+            && CanPreview(request, step, database);
     }
 
-    private static bool CanPreview(PlanningRequest request, RunbookStep step, bool isPostgres)
+    private static bool CanPreview(PlanningRequest request, RunbookStep step, InventoryDatabase database)
     {
         var command = SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]);
-        if (!RowChangeDetector.IsRowChange(command, isPostgres))
+        if (!RowChangeDetector.IsRowChange(command, database.Url))
             return false;
         // On MySQL, the default undo is only offered, so it must not cause a refusal.
-        if (!isPostgres)
-            return step.Rollback is { IsDefault: false } || CanRunUnsaved(request);
-        if (!SqlRowScript.HasSettingsOrQueries(command))
+        if (!database.IsPostgres && step.Rollback is not { IsDefault: false } && !CanRunUnsaved(request))
+            return false;
+
+        var isExtended = database.IsPostgres
+            ? SqlRowScript.HasSettingsOrQueries(command)
+            : step.HasRewrittenQuotes || MySqlRowScript.IsExtended(command);
+        if (!isExtended)
             return true;
         // A stored runbook that can run as written keeps its steps.
         var runsAsWritten = !request.IsAdHoc && step.Rollback is null
             && !request.IsRollbackMandatory;
-        return request.Supports(FormatFeature.ExtendedSql) && !runsAsWritten;
+        return request.Supports(database.IsPostgres ? FormatFeature.ExtendedSql : FormatFeature.MySqlScripts) && !runsAsWritten;
     }
 
     private static bool MayChangeDatabase(RunbookStep step) => step.Database is not null

@@ -18,10 +18,10 @@ internal static class RowChangeDetector
                 + $"must enable them with `cavra db edit {database.Name} --allow-previews`.";
         }
 
-        if (step.Undo is not null || IsRowChange(step.Command, database.IsPostgres))
+        if (step.Undo is not null || IsRowChange(step.Command, database.Url))
             return null;
         if (!database.IsPostgres)
-            return $"For an automatic preview or rollback on MySQL and MariaDB, {MySqlRowScript.SupportedClause}.";
+            return $"The SQL has no automatic preview or rollback: {MySqlRowScript.FindObstacle(step.Command, database.Url)}.";
         return "Automatic previews and rollbacks work only for INSERT, UPDATE, DELETE or MERGE, with a value for each parameter. "
             + "The step can also have queries that call only known functions, and settings such as lock_timeout.";
     }
@@ -30,10 +30,12 @@ internal static class RowChangeDetector
     public static bool IsRowChange(RunbookStep step) => IsRowChange(SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]));
 
     /// <summary>Returns whether the statements, apart from settings and queries, seem to change rows. The server confirms it later.</summary>
-    public static bool IsRowChange(StepCommand command, bool isPostgres = true)
+    public static bool IsRowChange(StepCommand command, string url) =>
+        url.StartsWith("postgres", StringComparison.Ordinal) ? IsRowChange(command) : MySqlRowScript.FindObstacle(command, url) is null;
+
+    /// <summary>The same, for PostgreSQL.</summary>
+    public static bool IsRowChange(StepCommand command)
     {
-        if (!isPostgres)
-            return MySqlRowScript.IsRowChange(command);
         var statements = SqlScript.Parse(command, isPostgres: true, out _);
         return statements.Any(ChangesRows) && statements.All(statement => ChangesRows(statement) || SqlRowScript.IsSettingOrQuery(statement.Text));
     }

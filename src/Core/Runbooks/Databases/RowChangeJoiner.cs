@@ -1,22 +1,26 @@
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>Joins the row changes at the start of a request into one transaction, so that one preview and one approval cover them.</summary>
 public static class RowChangeJoiner
 {
-    public static AdHocCommand Join(AdHocCommand command, IReadOnlyDictionary<string, InventoryDatabase> databases)
+    /// <param name="supportsMySqlScripts">Whether every worker previews MySQL changes with settings and queries.</param>
+    public static AdHocCommand Join(AdHocCommand command, IReadOnlyDictionary<string, InventoryDatabase> databases, bool supportsMySqlScripts = true)
     {
         if (command.Database is not { } name || databases.GetValueOrDefault(name) is not { AllowPreviews: true } database)
             return command;
-        while (!command.Then.IsDefaultOrEmpty && JoinTexts(command, command.Then[0], database.IsPostgres) is { } text)
+        while (!command.Then.IsDefaultOrEmpty && JoinTexts(command, command.Then[0], database) is { } text
+            && (database.IsPostgres || supportsMySqlScripts || !MySqlRowScript.IsExtended(new() { Argv = [text] })))
             command = command with { Text = text, Then = command.Then.RemoveAt(0) };
         return command;
     }
 
-    private static string? JoinTexts(AdHocCommand first, AdHocCommand second, bool isPostgres)
+    private static string? JoinTexts(AdHocCommand first, AdHocCommand second, InventoryDatabase database)
     {
+        var isPostgres = database.IsPostgres;
         if (!HasDefaults(first) || !HasDefaults(second) || first.Database != second.Database || first.Timeout != second.Timeout)
             return null;
         var earlier = ListStatements(first, isPostgres);
@@ -24,19 +28,25 @@ public static class RowChangeJoiner
         if (earlier.Count == 0 || later.Count == 0)
             return null;
         // A setting such as search_path must not reach a command that was written without it.
-        var repeated = later.TakeWhile(statement => SqlRowScript.FindSetting(statement) is not null);
-        if (earlier.Except(repeated, StringComparer.Ordinal).Any(CanChangeMeaning))
+        var repeated = later.TakeWhile(statement => IsSetting(statement, isPostgres));
+        if (earlier.Except(repeated, StringComparer.Ordinal).Any(statement => CanChangeMeaning(statement, isPostgres)))
             return null;
         var text = SqlScript.JoinTexts(earlier.Concat(later));
-        return text.Length <= AdHocCommand.MaxTextLength && RowChangeDetector.IsRowChange(new() { Argv = [text] }, isPostgres) ? text : null;
+        var planned = new StepCommand { Argv = [isPostgres ? text : MySqlQuotes.Rewrite(text)] };
+        return text.Length <= AdHocCommand.MaxTextLength && RowChangeDetector.IsRowChange(planned, database.Url) ? text : null;
     }
 
     private static bool HasDefaults(AdHocCommand command) =>
         command is { Rollback: null or AutomaticRollback.Keyword, NoRollback: null, MaxRows: null, Secrets: null }
             and { Hosts.IsDefaultOrEmpty: true, Become: null, Cluster: null, Namespace: null };
 
-    private static bool CanChangeMeaning(string statement) =>
-        SqlRowScript.FindSetting(statement) is { } name && !name.EndsWith("_timeout", StringComparison.Ordinal);
+    private static bool IsSetting(string statement, bool isPostgres) => isPostgres
+        ? SqlRowScript.FindSetting(statement) is not null
+        : MySqlPartReader.Read(statement) is { Kind: MySqlPartKind.Setting or MySqlPartKind.Schema };
+
+    private static bool CanChangeMeaning(string statement, bool isPostgres) => isPostgres
+        ? SqlRowScript.FindSetting(statement) is { } name && !name.EndsWith("_timeout", StringComparison.Ordinal)
+        : MySqlPartReader.Read(statement) is { Kind: MySqlPartKind.Setting };
 
     private static List<string> ListStatements(AdHocCommand command, bool isPostgres) =>
         [.. SqlScript.Parse(new() { Argv = [command.Text] }, isPostgres, out _).Select(statement => statement.Text)];

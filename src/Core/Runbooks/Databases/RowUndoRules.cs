@@ -46,9 +46,9 @@ internal sealed class RowUndoRules : IUndoRules, IMissingUndoRules
     {
         if (step.Database is not { } database)
             return null;
-        if (!database.AllowPreviews && RowChangeDetector.IsRowChange(step.Command, database.IsPostgres))
+        if (!database.AllowPreviews && RowChangeDetector.IsRowChange(step.Command, database.Url))
             return $"For automatic rollbacks, an admin can run `cavra db edit {database.Name} --allow-previews`.";
-        if (!database.IsPostgres && MySqlRowScript.IsRowChange(step.Command))
+        if (!database.IsPostgres && RowChangeDetector.IsRowChange(step.Command, database.Url))
             return AutomaticRollback.Advice;
         if (SqlStepRules.IsMistyped(step))
             return "If you meant a query, check the SQL for typos and invisible characters.";
@@ -59,8 +59,8 @@ internal sealed class RowUndoRules : IUndoRules, IMissingUndoRules
     {
         if (step.Database is not { IsPostgres: false } database || !MySqlRowScript.AppearsToChangeRows(step.Command))
             return null;
-        if (!MySqlRowScript.IsRowChange(step.Command))
-            return MySqlRowScript.SupportedClause;
+        if (MySqlRowScript.FindObstacle(step.Command, database.Url) is { } obstacle)
+            return obstacle;
         if (!database.AllowPreviews)
             return $"an admin has not allowed previews (`cavra db edit {database.Name} --allow-previews`)";
         return null;

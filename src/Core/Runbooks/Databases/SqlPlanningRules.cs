@@ -15,7 +15,7 @@ internal sealed class SqlPlanningRules : ITypedCommandRules, IStepDefaults, ICha
     {
         if (!request.ShouldShowDiff || !scope.Supports(FormatFeature.JoinedRowChanges))
             return request;
-        return RowChangeJoiner.Join(request, scope.Inventory.Get<InventoryDatabase>());
+        return RowChangeJoiner.Join(request, scope.Inventory.Get<InventoryDatabase>(), scope.Supports(FormatFeature.MySqlScripts));
     }
 
     public Runbook AddDefaults(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)

@@ -60,6 +60,12 @@ public static class SqlScript
         || (GetKeywords(statement, isPostgres) is ["insert" or "update" or "delete" or "merge" or "replace", ..] words
             && (isPostgres || !words.Contains("returning")));
 
+    /// <summary>Returns a problem if a server could split the text differently.</summary>
+    internal static string? FindUnclearEnd(string sql, bool isPostgres) =>
+        sql.TrimEnd().TrimEnd(';').Contains(';', StringComparison.Ordinal) && SqlTokenizer.Tokenize(sql, GetDialect(isPostgres)).IsAmbiguous
+            ? "Where these statements end depends on the server's settings. Send one at a time, and write '' for a quote in a string."
+            : null;
+
     internal static SqlDialect GetDialect(bool isPostgres) => isPostgres ? SqlDialect.Postgres : SqlDialect.MySql;
 
     private static string[] GetKeywords(SqlStatement statement, bool isPostgres) =>
@@ -71,8 +77,8 @@ public static class SqlScript
             return SqlClientCommands.UnknownMessage;
         if (statements.Count is 0 or > MaxStatements)
             return $"The SQL must have 1 to {MaxStatements} statements.";
-        if (tokens.IsAmbiguous && command.Argv[0].TrimEnd().TrimEnd(';').Contains(';', StringComparison.Ordinal))
-            return "Where these statements end depends on the server's settings. Send one at a time, and write '' for a quote in a string.";
+        if (tokens.IsAmbiguous && FindUnclearEnd(isPostgres ? command.Argv[0] : MySqlQuotes.Rewrite(command.Argv[0]), isPostgres) is { } unclear)
+            return unclear;
         if (statements.Sum(statement => statement.Values.Length) != command.Argv.Length - 1)
             return "An input is sent as a parameter, so it must stand for a whole value. "
                 + "It cannot be part of a string, name or comment. To build a string, use || or concat().";

@@ -1,8 +1,10 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
@@ -27,7 +29,31 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
         // A stored runbook can expect the row counts of the portable translation.
         if (request.IsAdHoc || SqlParameterBinder.TranslateClientCommand(sql) is null)
             step = step with { Command = step.Command with { Argv = [SqlClientCommands.Translate(sql, database.IsPostgres) ?? sql] } };
+        if (!database.IsPostgres && request.Supports(FormatFeature.MySqlScripts))
+            step = RewriteQuotes(step);
+
         return IsUndeclaredAction(step, database) ? step with { Irreversible = true } : step;
+    }
+
+    private static RunbookStep RewriteQuotes(RunbookStep step)
+    {
+        var hasRewritten = false;
+        step = step with
+        {
+            Command = Rewrite(step.Command),
+            Preview = step.Preview is null ? null : step.Preview with { Command = Rewrite(step.Preview.Command) },
+            Rollback = step.Rollback is { IsAutomatic: false } written ? written with { Command = Rewrite(written.Command) } : step.Rollback,
+        };
+        return step with { HasRewrittenQuotes = step.HasRewrittenQuotes || hasRewritten };
+
+        StepCommand Rewrite(StepCommand command)
+        {
+            if (command.Argv is not [var sql] || MySqlQuotes.Rewrite(sql) is var rewritten && rewritten == sql)
+                return command;
+
+            hasRewritten = true;
+            return command with { Argv = [rewritten] };
+        }
     }
 
     /// <summary>Finds a command such as <c>SELECT pg_terminate_backend(7)</c>, which would otherwise run as the read user.</summary>

@@ -127,6 +127,9 @@ public sealed record RunbookStep
     /// <summary>The secret values of typed SQL. Authors cannot set them.</summary>
     internal Actors.Databases.SqlSecrets? SqlSecrets { get; init; }
 
+    /// <summary>Whether planning has replaced the escaped quotes in the step's SQL or its rollback.</summary>
+    internal bool HasRewrittenQuotes { get; init; }
+
     /// <summary>The changes of a finished run that the step reverses. Authors cannot set it.</summary>
     internal PlannedUndo? Undo { get; init; }
 

@@ -149,6 +149,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             IsPreview = true,
             TypedOptions = step.TypedOptions,
             SqlSecrets = step.SqlSecrets,
+            HasRewrittenQuotes = step.HasRewrittenQuotes,
             StepId = id,
             Outputs = [new StepOutputRule(EffectOutputName, null, null, null) { Ignore = preview.Ignore }],
             // The author declares that a preview changes nothing. Policy still evaluates the command itself.

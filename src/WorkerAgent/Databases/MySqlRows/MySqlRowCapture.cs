@@ -30,6 +30,9 @@ internal sealed class MySqlRowCapture
         _assigned = [.. syntax.AssignedColumns.Select(table.FindColumn)];
     }
 
+    /// <summary>What <c>ROW_COUNT()</c> would return after the statement, or null if it has not run.</summary>
+    internal long? AffectedRows { get; private set; }
+
     internal static bool Inserts(MySqlChangeSyntax syntax) => syntax.Kind is not (MySqlChangeKind.Update or MySqlChangeKind.Delete);
 
     /// <summary>Makes all checks that need no row, so that no lock is held during them.</summary>
@@ -86,6 +89,7 @@ internal sealed class MySqlRowCapture
         var (before, after, count) = Inserts(_syntax) ? await InsertAsync() : await ChangeAsync();
         var sides = before.Select(row => new RowChange(row, null)).Concat(after.Select(row => new RowChange(null, row)));
         var change = new TableChange(_table.Definition, RowChange.Pair(sides, _table.Key).FindAll(HasStoredDifference)) { UnseenCascade = _unseen };
+        AffectedRows = count;
         var countPerUpdate = Inserts(_syntax) ? 2 : 1;
         return change.Inserted + change.Deleted + (change.Updated * countPerUpdate) == count ? change : null;
     }

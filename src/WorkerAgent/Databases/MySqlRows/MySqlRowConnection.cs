@@ -1,5 +1,7 @@
 using System.Data.Common;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using MySqlConnector;
@@ -10,8 +12,11 @@ namespace Cavra.Actors.WorkerAgent.Databases.MySqlRows;
 internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken cancellationToken)
 {
     private const int MaxKeysPerQuery = 500;
+    private const int MaxExcerptRows = 100;
     private const string UseUtc = "SET time_zone = '+00:00'";
     private const string UseOwnZone = "SET time_zone = @cavra_zone";
+
+    private static readonly string[] LockSettings = ["innodb_lock_wait_timeout", "lock_wait_timeout"];
 
     private long _readBytes;
 
@@ -35,6 +40,36 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
         // The lower level locks only the rows that match, but a statement-based log forbids it.
         var level = needsSnapshot || facts[2] == "1" ? "REPEATABLE READ" : "READ COMMITTED";
         await ExecuteAsync($"SET TRANSACTION ISOLATION LEVEL {level}; START TRANSACTION");
+    }
+
+    /// <summary>Nobody has approved a trial, so its SQL cannot extend the time for which it holds locks.</summary>
+    internal Task LimitLockWaitsAsync() => ExecuteAsync("SET SESSION " + string.Join(", ", LockSettings.Select(name =>
+        FormattableString.Invariant($"{name} = CAST(LEAST(@@{name}, {(int)SqlStatementRunner.LockTimeout.TotalSeconds}) AS UNSIGNED)"))));
+
+    /// <summary>Runs one of the step's queries to its end, and returns its first rows, as far as they fit on a page.</summary>
+    internal async Task<SqlResultTable> QueryExcerptAsync(string title, SqlStatement query)
+    {
+        await using var command = await PrepareAsync(query);
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        var kinds = Enumerable.Range(0, reader.FieldCount).Select(column => session.GetColumnKind(reader, column)).ToList();
+        var columns = kinds.Select((kind, column) => new SqlResultColumn(reader.GetName(column), kind.ToWireName())).ToList();
+        var rows = new List<string?[]>();
+        var length = 0L;
+        var isCut = false;
+        while (await reader.ReadAsync(cancellationToken))
+        {
+            isCut |= rows.Count == MaxExcerptRows;
+            if (isCut)
+                continue;
+
+            string?[] row = [.. kinds.Select((kind, column) => reader.IsDBNull(column) ? null : session.FormatValue(reader, column, kind))];
+            length += row.Sum(value => (long)(value?.Length ?? 0));
+            isCut = length > SqlResultWriter.MaxPageLength;
+            if (!isCut)
+                rows.Add(row);
+        }
+
+        return new(isCut ? $"{title} (cut off)" : title, [.. columns], [.. rows], Continues: false, Truncated: false);
     }
 
     internal async Task<(long Now, long ZoneOffset)> ReadClockAsync()

@@ -1,6 +1,5 @@
 using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
@@ -20,7 +19,7 @@ internal sealed class MySqlRowSession(
 
     public bool MayHaveCommitted { get; private set; }
 
-    public IReadOnlyList<SqlResultTable> QueryResults => [];
+    public IReadOnlyList<SqlResultTable> QueryResults { get; private set; } = [];
 
     internal TimeSpan TransactionTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
@@ -84,28 +83,25 @@ internal sealed class MySqlRowSession(
         }
     }
 
-    private Task<T> ChangeAsync<T>(IReadOnlyList<SqlStatement> statements, bool isTrial, Func<MySqlRowUndoer, List<TableChange>, Task<T>> use)
+    private async Task<T> ChangeAsync<T>(IReadOnlyList<SqlStatement> statements, bool isTrial, Func<MySqlRowUndoer, List<TableChange>, Task<T>> use)
     {
-        var parsed = MySqlRowScript.Parse(statements.Select(each => each.Text)) ?? throw new RowChangeException(MySqlRowScript.SupportedClause);
-        return RunTransactionAsync(parsed.Exists(MySqlRowCapture.Inserts), async connection =>
+        var parts = MySqlScriptRunner.Parse(statements, schema: null);
+        var result = await RunTransactionAsync(parts.Exists(part => part.Change is { } change && MySqlRowCapture.Inserts(change)), async connection =>
         {
             var catalog = new MySqlCatalog(connection, RefusesUnseenCascades);
-            var captures = new List<MySqlRowCapture>();
-            foreach (var (index, statement) in statements.Index())
-                captures.Add(await SqlErrorReporter.TrackAsync(index, MySqlRowCapture.PrepareAsync(connection, catalog, statement, parsed[index])));
+            var script = new MySqlScriptRunner(connection, catalog, statements, isTrial);
+            await script.PrepareAsync();
             var (start, zoneOffset) = await connection.ReadClockAsync();
-            var changes = new List<TableChange>();
-            foreach (var (index, capture) in captures.Index())
-            {
-                var running = isTrial ? capture.TryAsync(changes.Exists(change => change.IsUntried)) : capture.RunAsync();
-                changes.Add(await SqlErrorReporter.TrackAsync(index, running) ?? throw RowChangeException.ForUnknownRows());
-                if (changes.Sum(change => change.Rows.Count) > RowCapture.MaxRows)
-                    throw RowChangeException.ForTooManyRows();
-            }
-
+            var changes = await script.ExecuteAsync();
+            QueryResults = script.QueryResults;
             var clock = new ExecutionClock(start, (await connection.ReadClockAsync()).Now, zoneOffset);
             return await use(new(connection, catalog), [.. changes.Where(each => each.Rows.Count > 0).Select(each => each with { Clock = clock })]);
         });
+
+        // A rollback keeps variables and settings, but each run of the script must start without them.
+        if (parts.Exists(part => part.Kind == MySqlPartKind.Setting))
+            await DisposeAsync();
+        return result;
     }
 
     private async Task<T> RunTransactionAsync<T>(bool needsSnapshot, Func<MySqlRowConnection, Task<T>> work)

@@ -15,6 +15,12 @@ internal sealed class RowChangeException(string message, Exception? cause = null
     /// <summary>Whether more privileges would let Cavra check a foreign key.</summary>
     internal bool HasUnseenCascade { get; init; }
 
+    /// <summary>The statement that is the cause, if the script has several.</summary>
+    internal int? StatementNumber { get; set; }
+
+    /// <summary>Completes the message.</summary>
+    internal string Place => StatementNumber is null ? "" : FormattableString.Invariant($" (statement {StatementNumber})");
+
     internal static RowChangeException ForUnseenCascade(IReadOnlyCollection<string> tables) =>
         new(UnseenCascadeFormatter.Describe(tables)!) { HasUnseenCascade = true };
 

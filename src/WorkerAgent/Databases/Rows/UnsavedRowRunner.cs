@@ -40,7 +40,7 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
             return null;
         return error switch
         {
-            RowChangeException { ExceedsMaxRows: false } refusal => new(refusal.Message.Split(". ")[0], refusal.IsTooLarge),
+            RowChangeException { ExceedsMaxRows: false } refusal => new(refusal.Message.Split(". ")[0] + refusal.Place, refusal.IsTooLarge),
             MySqlException when SqlErrorReporter.IsMissingPrivilege(error) =>
                 new("the write user lacks a privilege to read the rows or to undo the change", DestroysData: false),
             _ when SqlErrorReporter.IsMissingPrivilege(error) => new("the write user cannot read all changed rows", DestroysData: false),
@@ -76,7 +76,7 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
             throw RowChangeException.ForMaxRows(direct.Value, limit);
         var total = Math.Max(direct ?? 0, tables.Sum(table => table.Counts.Sum()));
         var size = direct is null ? "" : $" ({RowChangeReporter.FormatCount(total)})";
-        var overwrites = direct is null ? !context.Statements.All(IsInsert) : tables.Exists(table => table.Counts is not [0, 0, _]);
+        var overwrites = direct is null ? context.Statements.Any(MayOverwrite) : tables.Exists(table => table.Counts is not [0, 0, _]);
         var unsaved = new UnsavedChange(obstacle.Reason + size, obstacle.DestroysData && overwrites);
         var label = $"{StepEffect.NoUndoLabel}: {unsaved.Reason}";
         if (!_step.Planned!.IsDryRun)
@@ -114,7 +114,8 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
         return new(fields[3], [.. fields[..3].Select(count => long.Parse(count, CultureInfo.InvariantCulture))]);
     }
 
-    private static bool IsInsert(SqlStatement statement) => statement.Text.TrimStart().StartsWith("INSERT", StringComparison.OrdinalIgnoreCase);
+    private bool MayOverwrite(SqlStatement statement) => (context.Database.IsPostgres || MySqlRowScript.StartsLikeChange(statement.Text))
+        && !statement.Text.TrimStart().StartsWith("INSERT", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Gives up before the step's time limit, because a change that is too slow to count can still be approved.</summary>
     private async Task<(long? Direct, List<TableCount> Tables)> TryCountAsync(CancellationToken cancellationToken)

@@ -21,7 +21,8 @@ internal sealed record MySqlDatabase(MariaDbServer Server, string Name)
 
     public async Task<MySqlConnection> ConnectAsync()
     {
-        var connection = new MySqlConnection(new MySqlConnectionStringBuilder(Server.ConnectionString) { Database = Name }.ConnectionString);
+        var settings = new MySqlConnectionStringBuilder(Server.ConnectionString) { Database = Name, AllowUserVariables = true };
+        var connection = new MySqlConnection(settings.ConnectionString);
         await connection.OpenAsync();
         return connection;
     }

@@ -37,6 +37,14 @@ public sealed partial class MySqlRowTests(MySqlServers servers, ITestOutputHelpe
     [MemberData(nameof(CrossEngines), "UPDATE orders, plain SET status = 'new', n = 2|not in")]
     [MemberData(nameof(CrossEngines), "INSERT INTO orders SET code = '9', status = CONCAT(code, '!')|finds its rows")]
     [MemberData(nameof(CrossEngines), "UPDATE orders SET status = cleanup()|known functions")]
+    [MemberData(nameof(CrossEngines), "SET foreign_key_checks = 0; DELETE FROM items|statement 1 (`SET foreign_key_checks = 0`)")]
+    [MemberData(nameof(CrossEngines), "SET @a = 1, NAMES latin1; DELETE FROM items|statement 1")]
+    [MemberData(nameof(CrossEngines), "SET @cavra_mode = ''; DELETE FROM items|statement 1")]
+    [MemberData(nameof(CrossEngines), "SET GLOBAL sql_safe_updates = 0; DELETE FROM items|statement 1")]
+    [MemberData(nameof(CrossEngines), "USE mysql; DELETE FROM items|leaves the database")]
+    [MemberData(nameof(CrossEngines), "DELETE FROM items; SELECT cleanup()|statement 2")]
+    [MemberData(nameof(CrossEngines), "DELETE FROM items; SELECT * FROM paid|view")]
+    [MemberData(nameof(CrossEngines), "INSERT INTO orders (code) VALUES ('9'); SET @id = (SELECT MAX(id) FROM orders)|AUTO_INCREMENT")]
     public async Task Preview_ChangeThatARollbackMightNotRemove_IsNeverTried(string engine, string sql, string reason)
     {
         var database = await servers.CreateDatabaseAsync(engine, Shop);

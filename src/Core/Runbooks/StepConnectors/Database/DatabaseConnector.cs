@@ -102,7 +102,7 @@ public sealed class DatabaseConnector : StepConnector
 
     private static bool UsesExtendedSql(PlannedStep step, PlannedDatabase database) =>
         SqlScript.IsPrecheck(step.Command)
-        || (step.CapturesRows && SqlRowScript.HasSettingsOrQueries(step.Command))
+        || (step.CapturesRows && database.IsPostgres && SqlRowScript.HasSettingsOrQueries(step.Command))
         || (!database.CanWrite && SqlExplainScript.ExplainsChanges(step.Command, database.IsPostgres))
         || SqlTransactionBlock.IsExtended(step.Command.Argv[0], database.IsPostgres)
         || (step.Rollback is { Automatic: false, Command.Argv: [var rollback, ..] } && SqlTransactionBlock.IsExtended(rollback, database.IsPostgres));
@@ -112,7 +112,11 @@ public sealed class DatabaseConnector : StepConnector
     {
         if (command is not { Argv: [var sql], Shell: false })
             return "A database step and its rollback take `sql` instead of `command`.";
-        return sql.Trim() == PlannedDatabase.CheckCommand || FindProblem(isPostgres: false) is null ? null : FindProblem(isPostgres: true);
+        if (sql.Trim() == PlannedDatabase.CheckCommand || FindProblem(isPostgres: false) is not { } mySql
+            || FindProblem(isPostgres: true) is not { } postgres)
+            return null;
+
+        return mySql == postgres ? mySql : $"On MySQL or MariaDB: {mySql} On PostgreSQL: {postgres}";
 
         string? FindProblem(bool isPostgres)
         {
