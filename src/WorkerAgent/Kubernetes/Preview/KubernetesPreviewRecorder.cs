@@ -46,7 +46,7 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
     /// <summary>Returns whether a read must go through <see cref="ReadAsync"/> instead of being streamed.</summary>
     internal bool HandlesRead(KubernetesRequestInfo request) => request.IsSecret || _newTypes.AffectsDiscovery(request) || request switch
     {
-        { Verb: "get", Subresource: "" } => true,
+        { Verb: "get", Subresource: "", IsResourceRequest: true } => true,
         { Verb: "list" } => _pretended.Affects(request) || IsForNewType(request),
         _ => false,
     };
