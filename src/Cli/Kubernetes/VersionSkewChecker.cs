@@ -10,33 +10,37 @@ internal static class VersionSkewChecker
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>Prints nothing if the check needs an approval, or cannot run now.</summary>
+    /// <summary>The check is a run, so it needs the operator role, a worker and a policy that lets reads run.</summary>
     internal static async Task WarnAsync(ApiCommandContext call, string cluster)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken);
         deadline.CancelAfter(Timeout);
         try
         {
-            if (await FindWarningAsync(call with { CancellationToken = deadline.Token }, cluster) is { } warning)
-                call.Printer.PrintAlert($"the worker's kubectl may not work with {cluster}. {warning}", isStatus: true);
+            if (await TryCheckAsync(call with { CancellationToken = deadline.Token }, cluster))
+                return;
         }
         catch (Exception error) when (error is CliFailureException or OperationCanceledException && !call.CancellationToken.IsCancellationRequested)
         {
             // The cluster is stored, and `cavra kube check` explains any problem.
         }
+
+        call.Printer.PrintStatus("that check also shows whether the worker's kubectl supports the cluster's version");
     }
 
-    private static async Task<string?> FindWarningAsync(ApiCommandContext call, string cluster)
+    private static async Task<bool> TryCheckAsync(ApiCommandContext call, string cluster)
     {
         var preview = await new CommandSubmitter(null, null).PreviewAsync(call, new() { Command = "kubectl version", Cluster = cluster });
         if (!preview.Startable || !preview.Steps.All(step => step.Gate.Automatic))
-            return null;
+            return false;
 
         var session = await call.Client.KubeClusters[cluster].Check.PostAsync(new KubernetesClusterCheck(), call.CancellationToken);
         await using var errors = new ErrorCollector();
         await new SessionEventWatcher(call, new WatchedSession(session, 0), errors, stopWhenPaused: true) { ShouldReloadCompletedRun = false }
             .WatchAsync();
-        return Array.Find(errors.Text.ToString().Split('\n'), line => line.Contains("version skew", StringComparison.Ordinal));
+        if (Array.Find(errors.Text.ToString().Split('\n'), line => line.Contains("version skew", StringComparison.Ordinal)) is { } warning)
+            call.Printer.PrintAlert($"the worker's kubectl may not work with {cluster}. {warning}", isStatus: true);
+        return true;
     }
 
     private sealed class ErrorCollector : SessionWatchView
