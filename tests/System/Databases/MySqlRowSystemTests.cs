@@ -79,6 +79,17 @@ public sealed class MySqlRowSystemTests(DatabaseInstallationFixture fixture, ITe
         }
     }
 
+    [Fact]
+    public async Task Script_WithAnExecutableComment_IsRefusedInTheTermsOfMySql()
+    {
+        const string Sql = @"/*!40101 SET NAMES utf8mb4 */; UPDATE orders SET status = 'a:\""o\'b\"";}\n'";
+
+        var printed = await fixture.RunFailingAsync("sql", _name, Sql, "--ticket", _name);
+
+        printed.ShouldContain("/*! comments");
+        printed.ShouldNotContain("PostgreSQL");
+    }
+
     [Theory]
     [InlineData("SHOW VARIABLES LIKE 'innodb_lock_wait_timeout'", "50")]
     [InlineData("SELECT @@wait_timeout", "28800")]

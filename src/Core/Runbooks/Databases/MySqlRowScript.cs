@@ -59,6 +59,8 @@ public static class MySqlRowScript
         not null => null,
         _ => SqlStatementAnalyzer.ListWords(statement, isPostgres: false) switch
         {
+            var words when words.Contains("last_insert_id") => "uses LAST_INSERT_ID(), whose value a preview cannot know",
+            ["select", ..] words when words.Contains("into") => "uses INTO, which has no preview, unlike `SET @name = (SELECT ...)`",
             ["set", ['@', not '@', ..], ..] => "must set only variables, and call only known functions",
             ["set", ..] => "may change how text is read or rows are written",
             ["select", ..] => "must be a query that calls only known functions and sets no variable",

@@ -64,6 +64,7 @@ public static class SqlScript
     internal static string? FindUnclearEnd(string sql, bool isPostgres) =>
         sql.TrimEnd().TrimEnd(';').Contains(';', StringComparison.Ordinal) && SqlTokenizer.Tokenize(sql, GetDialect(isPostgres)).IsAmbiguous
             ? "Where these statements end depends on the server's settings. Send one at a time, and write '' for a quote in a string."
+                + (!isPostgres && sql.Contains("/*!", StringComparison.Ordinal) ? " Remove the /*! comments, which the server may execute." : "")
             : null;
 
     internal static SqlDialect GetDialect(bool isPostgres) => isPostgres ? SqlDialect.Postgres : SqlDialect.MySql;

@@ -44,6 +44,8 @@ public sealed partial class MySqlRowTests(MySqlServers servers, ITestOutputHelpe
     [MemberData(nameof(CrossEngines), "USE mysql; DELETE FROM items|leaves the database")]
     [MemberData(nameof(CrossEngines), "DELETE FROM items; SELECT cleanup()|statement 2")]
     [MemberData(nameof(CrossEngines), "DELETE FROM items; SELECT * FROM paid|view")]
+    [MemberData(nameof(CrossEngines), "DELETE FROM items; SET @id = LAST_INSERT_ID()|a preview cannot know")]
+    [MemberData(nameof(CrossEngines), "SELECT 1 INTO @id; DELETE FROM items|SET @name")]
     [MemberData(nameof(CrossEngines), "INSERT INTO orders (code) VALUES ('9'); SET @id = (SELECT MAX(id) FROM orders)|AUTO_INCREMENT")]
     public async Task Preview_ChangeThatARollbackMightNotRemove_IsNeverTried(string engine, string sql, string reason)
     {

@@ -116,7 +116,11 @@ public sealed class DatabaseConnector : StepConnector
             || FindProblem(isPostgres: true) is not { } postgres)
             return null;
 
-        return mySql == postgres ? mySql : $"On MySQL or MariaDB: {mySql} On PostgreSQL: {postgres}";
+        // If only one dialect finds a backslash outside the strings, the SQL is written in the other.
+        if (mySql == postgres || postgres == SqlClientCommands.UnknownMessage)
+            return mySql;
+
+        return mySql == SqlClientCommands.UnknownMessage ? postgres : $"On MySQL or MariaDB: {mySql} On PostgreSQL: {postgres}";
 
         string? FindProblem(bool isPostgres)
         {
