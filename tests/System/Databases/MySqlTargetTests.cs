@@ -25,9 +25,11 @@ public sealed class MySqlTargetTests(DatabaseInstallationFixture fixture)
         await fixture.AddDatabaseAsync("mysql", $"mysql://127.0.0.1:{proxy.Port}/shop", "dev", "--auto-approve-reads");
 
         var setting = await fixture.RunAsync("sql", "mysql", "SHOW VARIABLES LIKE 'max_execution_time'", "--csv");
+        var ownLimit = await fixture.RunAsync("sql", "mysql", "SELECT @@max_execution_time AS own FROM points", "--csv");
         var vectors = await fixture.RunAsync("sql", "mysql", "SELECT v FROM points", "--csv");
 
-        setting.ShouldEndWith("max_execution_time,30000\n");
+        setting.ShouldEndWith("max_execution_time,0\n");
+        ownLimit.ShouldContain("own\n30000\n");
         vectors.ShouldEndWith("\"[1.5,2]\"\n");
     }
 }
