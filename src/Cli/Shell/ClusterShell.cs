@@ -57,7 +57,11 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
         if (await CreateEntryAsync(call, text, queue) is not { } entry)
             return LineResult.Ok;
         if (queue.Items.Count == 0 && await TryReadAsync(call, entry) is { } result)
+        {
+            ExpectsEmptySubmit |= result.ExitCode == ExitCodes.Ok && KubeCall.FindAll(new(ExpandAlias(text))).Exists(MayReadSecrets);
             return result;
+        }
+
         await queue.AddAsync(call, entry);
         return LineResult.Ok;
     }
@@ -83,6 +87,9 @@ internal sealed class ClusterShell(ShellSettings settings, CliContext context) :
         ["oc", "project", var name] => name,
         _ => KubeCall.ParsePlain(text) is { IsHelm: false, Texts: ["config", "set-context", ..] } call ? call.Namespace : null,
     };
+
+    private static bool MayReadSecrets(KubeCall call) => call is { IsHelm: true, Verb: "get" }
+        || call.Texts.Any(text => text.Contains("secret", StringComparison.OrdinalIgnoreCase));
 
     private static void CheckAliases(IEnumerable<string> definitions)
     {

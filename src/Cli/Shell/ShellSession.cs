@@ -226,10 +226,12 @@ internal sealed class ShellSession(ShellTarget target, LineReader reader)
 
     private async Task<LineResult> SubmitAsync(ApiCommandContext call, string argument)
     {
+        var mayBeEmpty = target.ExpectsEmptySubmit;
+        target.ExpectsEmptySubmit = false;
         if (_queue.Items.Count == 0)
         {
             call.Printer.PrintStatus("nothing is queued");
-            return new(ExitCodes.Failed) { Status = target.Status };
+            return new(mayBeEmpty ? ExitCodes.Ok : ExitCodes.Failed) { Status = target.Status };
         }
         var words = argument.Split(' ').ToList();
         var isLineByLine = words.Remove("--line-by-line");

@@ -25,6 +25,9 @@ internal abstract class ShellTarget
     /// <inheritdoc cref="LineResult.Status"/>
     internal int? Status { get; set; } = 0;
 
+    /// <summary>Whether a read has run that release 1.2.0 queued, so that a script's next <c>:submit</c> is no mistake.</summary>
+    internal bool ExpectsEmptySubmit { get; set; }
+
     /// <summary>Whether any failure ends the pasted or piped input.</summary>
     internal abstract bool StopsOnError { get; }
 
