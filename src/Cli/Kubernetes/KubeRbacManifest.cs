@@ -70,7 +70,7 @@ internal sealed record KubeRbacManifest
     /// <summary>The only Cavra users that the account can impersonate. Empty means any user.</summary>
     public ImmutableArray<string> Users { get; init; } = [];
 
-    /// <summary>What steps can access beyond the built-in role: webhooks, debug containers and custom resources.</summary>
+    /// <summary>Additional permissions beyond the built-in role: webhooks, debug containers and custom resources.</summary>
     public ImmutableArray<string> Extras { get; init; } = [];
 
     /// <summary>The service account to use, or null to create one.</summary>

@@ -42,7 +42,7 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
         await ExecuteAsync($"SET TRANSACTION ISOLATION LEVEL {level}; START TRANSACTION");
     }
 
-    /// <summary>Nobody has approved a trial, so its SQL cannot extend the time for which it holds locks.</summary>
+    /// <summary>Caps lock waits again after a SET, because a preview runs without approval.</summary>
     internal Task LimitLockWaitsAsync() => ExecuteAsync("SET SESSION " + string.Join(", ", LockSettings.Select(name =>
         FormattableString.Invariant($"{name} = CAST(LEAST(@@{name}, {(int)SqlStatementRunner.LockTimeout.TotalSeconds}) AS UNSIGNED)"))));
 

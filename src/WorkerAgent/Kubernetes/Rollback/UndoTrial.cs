@@ -5,7 +5,7 @@ using Cavra.Actors.WorkerAgent.Kubernetes.Proxy;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
-/// <summary>What the API server says about undoing the changes to one object.</summary>
+/// <summary>The result of dry-running the undo of one object.</summary>
 /// <param name="Recreates">Whether the object must be deleted and created again, because a field cannot be changed back.</param>
 /// <param name="Error">The response if the API server would reject the undo, or null.</param>
 internal sealed record UndoTrialResult(bool Recreates, KubernetesResponse? Error);
