@@ -12,7 +12,7 @@ x-common: &common
 
 x-host: &host
   <<: *common
-  image: cavra-host:1.2.0
+  image: cavra-host:1.3.0
   build: { context: .., dockerfile: deploy/Dockerfile, target: host }
   command: ["--config", "/run/secrets/settings"]
   secrets: [settings, installation-key, cluster-certificate, cluster-key, cluster-ca]
@@ -26,7 +26,7 @@ x-host: &host
 
 x-silo: &silo
   <<: *host
-  image: cavra-silo:1.2.0
+  image: cavra-silo:1.3.0
   build: { context: .., dockerfile: deploy/Dockerfile, target: silo }
 
 x-host-settings: &host-settings
@@ -41,7 +41,7 @@ x-host-settings: &host-settings
 
 x-worker: &worker
   <<: *common
-  image: cavra-worker:1.2.0
+  image: cavra-worker:1.3.0
   build: { context: .., dockerfile: deploy/Dockerfile, target: worker }
   # Steps are held by namespaces that the worker makes: seccomp must let it, and AppArmor's default for containers forbids the mounts.
   # On Ubuntu, first load the AppArmor profiles on the host (docs/reference/server-rules.md#worker-node-requirements).
@@ -64,7 +64,7 @@ x-worker: &worker
 # Copies one worker's certificate into that worker's volume, so that no worker mounts the servers' keys.
 x-keys: &keys
   <<: *common
-  image: cavra-host:1.2.0
+  image: cavra-host:1.3.0
   build: { context: .., dockerfile: deploy/Dockerfile, target: host }
   restart: "no"
   depends_on: { api-1: { condition: service_healthy } }

@@ -4,6 +4,6 @@ name: cavra
 description: Runs operators' runbooks under policy, approval and evidence
 type: application
 # As Directory.Build.props has it; ./cavra package sets the package's own.
-version: 1.2.0
-appVersion: 1.2.0
+version: 1.3.0
+appVersion: 1.3.0
 kubeVersion: ">=1.33.0-0"

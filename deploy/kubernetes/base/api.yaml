@@ -33,7 +33,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: cavra-api }
       containers:
         - name: api
-          image: cavra-host:1.2.0
+          image: cavra-host:1.3.0
           args: ["--config", "/etc/cavra/settings/settings.json"]
           envFrom:
             - configMapRef: { name: cavra-hosts }

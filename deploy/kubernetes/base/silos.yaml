@@ -35,7 +35,7 @@ spec:
       containers:
         - name: silo
           # This image also runs the silo role, so overlays that only rename cavra-host keep working. The provided overlays use cavra-silo.
-          image: cavra-host:1.2.0
+          image: cavra-host:1.3.0
           args: ["--config", "/etc/cavra/settings/settings.json"]
           envFrom:
             - configMapRef: { name: cavra-hosts }

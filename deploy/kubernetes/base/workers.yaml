@@ -30,7 +30,7 @@ spec:
         appArmorProfile: { type: Unconfined }
       containers:
         - name: worker
-          image: cavra-worker:1.2.0
+          image: cavra-worker:1.3.0
           args: ["--name", "$(POD_NAME)", "--api", "https://cavra-agents:8443", "--data", "/var/lib/cavra/data"]
           env:
             - name: POD_NAME

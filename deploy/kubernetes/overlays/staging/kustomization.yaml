@@ -22,6 +22,6 @@ patches:
     patch: |-
       - { op: replace, path: /spec/replicas, value: 1 }
 images:
-  - { name: cavra-host, newName: registry.example/cavra-host, newTag: 1.2.0 }
-  - { name: cavra-silo, newName: registry.example/cavra-silo, newTag: 1.2.0 }
-  - { name: cavra-worker, newName: registry.example/cavra-worker, newTag: 1.2.0 }
+  - { name: cavra-host, newName: registry.example/cavra-host, newTag: 1.3.0 }
+  - { name: cavra-silo, newName: registry.example/cavra-silo, newTag: 1.3.0 }
+  - { name: cavra-worker, newName: registry.example/cavra-worker, newTag: 1.3.0 }

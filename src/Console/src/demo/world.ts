@@ -21,7 +21,7 @@ const worker = (worker_id: string, environments: Worker['environments'], max_con
     sessions: held.map((s) => s.session_id),
     last_heartbeat_at: ago(4000),
     registered_at: ago(41 * day),
-    version: '1.2.0',
+    version: '1.3.0',
     transport: 'websocket',
     sandbox: ['bubblewrap', 'seccomp'],
     assignments: held.map((s) => ({ assignment_id: `a-${s.session_id}`, session_id: s.session_id, running: s.state === 'executing' })),
