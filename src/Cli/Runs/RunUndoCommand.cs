@@ -9,7 +9,7 @@ namespace Cavra.Actors.Cli.Runs;
 internal static class RunUndoCommand
 {
     private const string Description = "Undo the changes of a finished run or a ticket\n"
-        + "A new run previews what it would restore for the steps with `rollback: auto`, and waits for approval.";
+        + "A new run shows what it would restore and which written rollbacks it would run, and waits for approval.";
 
     internal static Command Create(CliContext context)
     {

@@ -63,7 +63,7 @@ public static class OpenSqlInputs
                 return $"{subject} needs two approvers, so its values must be fixed. List them with `--allow NAME=VALUE`.";
             if (step is not { CapturesRows: true, Database.MaxRows: not null })
             {
-                return $"{subject} could change any number of rows. On PostgreSQL, give it `max_rows` and `rollback: auto`, so that cascades "
+                return $"{subject} could change any number of rows. Give it `max_rows` and `rollback: auto`, so that cascades "
                     + "and triggers are counted. Otherwise, list the allowed values with `--allow NAME=VALUE`.";
             }
         }
