@@ -74,7 +74,7 @@ public sealed class JobUndoSelector(
         var selection = await requests.BuildAsync(actor, changes, loaded, remaining, leftOut, revivals, cancellationToken);
         var undo = selection.Request!.Undo! with
         {
-            RemainingRuns = [.. selection.Remaining.Select(change => change.SessionId).Distinct()],
+            RemainingRuns = [.. selection.Remaining.Select(change => change.SessionId).Except(selection.WarnedRuns)],
             Requirements = CombineRequirements(changes),
         };
         var names = Enumerable.Reverse(changes).GroupBy(change => change.SelectionId, StringComparer.Ordinal).Select(RunChange.FormatName)

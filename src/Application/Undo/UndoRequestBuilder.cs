@@ -76,7 +76,11 @@ public sealed class UndoRequestBuilder(
         var unselected = later.Select(change => change.ToRemaining("it ran later, and may have used what this undo removes"));
         var repeated = outline.Repeated.Select(change => (change.Run.Id, change.Step.Number));
         var remaining = staying.Concat(unselected).ExceptBy(repeated, change => (change.SessionId, change.StepNumber));
-        return new(CreateRequest(actor, newest, outline, undo), null) { Remaining = [.. remaining.Take(MaxListedChanges)] };
+        return new(CreateRequest(actor, newest, outline, undo), null)
+        {
+            Remaining = [.. remaining.Take(MaxListedChanges)],
+            WarnedRuns = later.Count <= UndoWarningFormatter.MaxNamedChanges ? [.. later.Select(change => change.Run.Id)] : [],
+        };
     }
 
     private static PlanRequest CreateRequest(Actor actor, Session newest, UndoOutline outline, UndoableChanges undo)

@@ -17,6 +17,9 @@ public sealed record UndoSelection(PlanRequest? Request, Refusal? Refusal)
     /// <summary>All changes of a job, oldest first.</summary>
     public ImmutableArray<UndoChoice> Choices { get; init; } = [];
 
+    /// <summary>The runs of the later changes that the undo's warnings mention.</summary>
+    internal ImmutableArray<SessionId> WarnedRuns { get; init; } = [];
+
     internal static UndoSelection Refuse(ApiError error, string detail) => new(null, Refusal.Create(error, detail));
 
     internal static UndoSelection RefuseAsBusy(SessionId active)

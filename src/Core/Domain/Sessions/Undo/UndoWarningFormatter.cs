@@ -10,7 +10,7 @@ namespace Cavra.Actors.Domain.Sessions.Undo;
 /// <summary>Tells the approvers of an undo about the later changes that it leaves in place.</summary>
 internal sealed class UndoWarningFormatter(List<RunChange> undone)
 {
-    private const int MaxNamedChanges = 5;
+    public const int MaxNamedChanges = 5;
 
     private readonly HashSet<string> _places = [.. undone.SelectMany(change => change.Places)];
 
