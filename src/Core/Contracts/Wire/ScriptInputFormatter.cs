@@ -11,11 +11,20 @@ public static partial class ScriptInputFormatter
     /// <summary>The lines that Cavra puts before an ad hoc script on hosts.</summary>
     public const string AdHocHeader = "#!/usr/bin/env bash\nset -eu # ad hoc command\n";
 
+    /// <summary>The line that Cavra puts before an ad hoc script on a cluster or in a sandbox.</summary>
+    public const string SandboxHeader = "set -eu\n";
+
     /// <summary>Ends the state that Cavra puts between the header and a line of <c>cavra shell</c>.</summary>
     public const string PromptMarker = " # typed at a prompt\n";
 
     private const string VariablePrefix = "cavra_input_";
     private const int MaxValueLength = 1000;
+
+    /// <summary>Also removes <see cref="SandboxHeader"/>, unless the script is from a runbook, whose author has written that line.</summary>
+    public static string RemoveHeader(string script, string runbookId) =>
+        runbookId == Runbooks.AdHocCommand.RunbookId && script.StartsWith(SandboxHeader, StringComparison.Ordinal)
+            ? script[SandboxHeader.Length..]
+            : RemoveHeader(script);
 
     /// <summary>Returns an ad hoc script without the lines that all such scripts have.</summary>
     public static string RemoveHeader(string script)

@@ -13,7 +13,8 @@ internal sealed record ApprovalHeadline(string? Text, ImmutableArray<ServiceActi
 internal static class ApprovalHeadlineBuilder
 {
     private const int MaxNamedSubjects = 2;
-    private const int MaxPhrases = 4;
+    private const int MaxLength = 170;
+    private const int MaxCommandTitleLength = 100;
 
     // A run's view is built for every request.
     private static readonly ConditionalWeakTable<ApprovalRequest, ApprovalHeadline> Headlines = [];
@@ -28,30 +29,49 @@ internal static class ApprovalHeadlineBuilder
             return new(AddPlaces(request.Title.Split(':')[0], request), default);
 
         var changes = request.Steps.Where(step => !step.ReadOnly && step.ServesStep is null)
-            .Select(step => (Step: step, Actions: StepActionReader.Read(step, request.Commands[request.StepNumbers.IndexOf(step.StepNumber)])))
+            .Select(step => (Step: step, Command: request.Commands[request.StepNumbers.IndexOf(step.StepNumber)]))
             .ToList();
-        ImmutableArray<ServiceAction> services = [.. changes.SelectMany(change => ListServices(change.Step, change.Actions))];
+        ImmutableArray<ServiceAction> services = [.. changes.SelectMany(change => ListServices(change.Step, change.Command))];
 
         // An author has given a runbook its title.
-        var isDescribed = request.RunbookId == AdHocCommand.RunbookId && changes.Exists(change => change.Actions.Count > 0);
-        var actions = changes.SelectMany(change => change.Actions.DefaultIfEmpty(new("run", $"“{change.Step.Name}”", "other commands")));
-        return new(isDescribed ? Format(actions, request) : null, services.IsEmpty ? default : services);
+        var text = request.RunbookId == AdHocCommand.RunbookId
+            ? Format([.. changes.SelectMany(change => StepActionReader.Read(change.Step, change.Command))], request)
+            : null;
+        return new(text, services.IsEmpty ? default : services);
     }
 
-    private static IEnumerable<ServiceAction> ListServices(ApprovalStep step, List<StepAction> actions) =>
-        actions.TrueForAll(action => action.Noun == StepAction.Services)
+    private static IEnumerable<ServiceAction> ListServices(ApprovalStep step, StepCommand command)
+    {
+        var actions = StepActionReader.ReadHostStep(step, command);
+        return actions.TrueForAll(action => action.Noun == StepAction.Services)
             ? actions.Select(action => new ServiceAction(step.StepNumber, action.Verb, action.Subject))
             : [];
+    }
 
-    /// <summary>Too many different actions are no easier to read than their commands, and leaving one out would hide it.</summary>
-    private static string? Format(IEnumerable<StepAction> actions, ApprovalRequest request)
+    private static string? Format(List<StepAction> actions, ApprovalRequest request)
+    {
+        // One short command is its own best title.
+        if (actions is [] || (actions is [{ Noun: StepAction.Commands }] && IsShortCommand(request.Title)))
+            return null;
+
+        // Too many different actions are no easier to read than their commands, and leaving one out would hide it.
+        string[] forms = [FormatPhrases(actions, maxNamedCommands: int.MaxValue), FormatPhrases(actions, MaxNamedSubjects)];
+        return AddPlaces(Array.Find(forms, form => form.Length <= MaxLength) ?? "make several changes", request);
+    }
+
+    private static bool IsShortCommand(string title) => title.Length <= MaxCommandTitleLength && !title.Contains('↵');
+
+    private static string FormatPhrases(List<StepAction> actions, int maxNamedCommands)
     {
         var phrases = actions.GroupBy(action => (action.Verb, action.Noun), action => action.Subject).Select(group =>
         {
-            var subjects = group.Distinct(StringComparer.Ordinal).ToList();
-            return $"{group.Key.Verb} {(subjects.Count > MaxNamedSubjects ? $"{subjects.Count} {group.Key.Noun}" : Join(subjects))}";
-        }).ToList();
-        return phrases.Count > MaxPhrases ? null : AddPlaces(Join(phrases), request);
+            var (verb, noun) = group.Key;
+            // Different commands can have the same shortened form.
+            var subjects = noun == StepAction.Commands ? group.ToList() : [.. group.Distinct(StringComparer.Ordinal)];
+            var maxNamed = noun == StepAction.Commands ? maxNamedCommands : MaxNamedSubjects;
+            return $"{verb} {(subjects.Count > maxNamed ? $"{subjects.Count} {noun}" : Join(subjects))}";
+        });
+        return Join([.. phrases]);
     }
 
     private static string Join(List<string> parts)

@@ -1,34 +1,65 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Approvals;
 
-/// <summary>One thing that a step does, as a verb and its object.</summary>
-/// <param name="Noun">What several objects of this verb are called, such as <c>files</c>.</param>
-internal sealed record StepAction(string Verb, string Subject, string Noun)
-{
-    public const string Services = "services";
-}
-
-/// <summary>Puts a command into words. It describes all of a command or none of it, so that no part can hide behind another.</summary>
+/// <summary>Puts a step into words. Each of its commands is described, quoted or called a script, so that none can hide behind another.</summary>
 internal static class StepActionReader
 {
     private const string Files = "files";
+    private const int MaxListedCommands = 20;
+    private const int MaxQuotedLineLength = 120;
 
-    /// <summary>Returns an empty list if the command may do anything else.</summary>
     public static List<StepAction> Read(ApprovalStep step, StepCommand command)
     {
-        // The program may be the requester's own, under a familiar name.
-        if (step.Fields is { IsDefault: false } fields && fields.Any(field => field.Name == "folder"))
-            return [];
-        var connector = StepConnectorRegistry.FindByName(step.Connector ?? "");
-        if (connector is { RequiresHosts: true, HandlesMultipleHosts: false } && !step.AllHosts.IsEmpty)
-            return ReadHostCommand(command);
-        return step.Connector is null && KubeActionReader.Read(command) is var (verb, subject) ? [new(verb, subject, "workloads")] : [];
+        var text = ScriptInputFormatter.RemoveHeader(command.ToString(), AdHocCommand.RunbookId);
+        if (StepConnectorRegistry.FindByName(step.Connector ?? "") is { RequiresDatabase: true })
+            return SqlActionReader.Read(command.Argv[0]) is [_, ..] statements ? statements : [NameScript(step, command.Argv[0])];
+        if (ReadHostStep(step, command) is [_, ..] actions)
+            return actions;
+        if (PlainCommandList.Parse(text) is not { Commands.Count: > 0 and <= MaxListedCommands } list)
+            return [NameScript(step, text)];
+
+        // After a change of directory, a relative path would mislead.
+        if (list.ChangesDirectory)
+            return list.Commands.ConvertAll(StepAction.Quote);
+        return [.. list.Commands.SelectMany(part => ReadPlainCommand(step, part))];
+    }
+
+    /// <summary>Returns an empty list if the step runs elsewhere, or may do anything that has no description.</summary>
+    public static List<StepAction> ReadHostStep(ApprovalStep step, StepCommand command)
+    {
+        var isOnHosts = StepConnectorRegistry.FindByName(step.Connector ?? "") is { RequiresHosts: true, HandlesMultipleHosts: false };
+        return isOnHosts && !step.AllHosts.IsEmpty && !HasFolder(step) ? ReadHostCommand(command) : [];
+    }
+
+    /// <summary>A program in the folder may be the requester's own, under a familiar name.</summary>
+    private static bool HasFolder(ApprovalStep step) => !step.Fields.IsDefault && step.Fields.Any(field => field.Name == "folder");
+
+    private static IEnumerable<StepAction> ReadPlainCommand(ApprovalStep step, string command)
+    {
+        if (step.Connector is null && !HasFolder(step) && KubeActionReader.Read(command) is var (verb, subject))
+            return [new(verb, subject, "objects")];
+        return ReadHostStep(step, new() { Argv = [command], Shell = true }).DefaultIfEmpty(StepAction.Quote(command));
+    }
+
+    private static StepAction NameScript(ApprovalStep step, string text)
+    {
+        var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Length;
+        var subject = lines switch
+        {
+            > 1 => $"a script of {lines} lines",
+            _ when step.Name.Length > MaxQuotedLineLength => "a long one-line script",
+            _ => $"“{step.Name}”",
+        };
+        return new("run", subject, StepAction.Commands);
     }
 
     private static List<StepAction> ReadHostCommand(StepCommand command)

@@ -153,7 +153,7 @@ public static class AdHocRunbookBuilder
     /// </summary>
     public static (IReadOnlyList<string>? Words, string Script) ParseCommandText(string text) => PlainCommandParser.Parse(text) is { } words
         ? (words, "")
-        : (null, (text.StartsWith("#!", StringComparison.Ordinal) ? "" : "set -eu\n") + text.Trim());
+        : (null, (text.StartsWith("#!", StringComparison.Ordinal) ? "" : ScriptInputFormatter.SandboxHeader) + text.Trim());
 
     internal static StepCommand ToStepCommand(string text)
     {

@@ -1,31 +1,40 @@
 using Cavra.Actors.CommandAnalysis.Kubernetes;
-using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Kubernetes;
 
-/// <summary>Puts the scaling or restart of one workload into words.</summary>
+/// <summary>Puts a kubectl command that changes one named object into words.</summary>
 internal static class KubeActionReader
 {
+    private static readonly string[] KnownOptions =
+        ["-n", "--namespace", "--replicas", "-c", "--container", "-p", "--patch", "--type", "--overwrite", "--limits", "--requests", "--to-revision"];
+
     /// <summary>Returns null for any other command, and for one with an option that could change its meaning.</summary>
-    public static (string Verb, string Subject)? Read(StepCommand command)
+    public static (string Verb, string Subject)? Read(string command)
     {
-        if (KubeCall.ParsePlain(ScriptInputFormatter.RemoveHeader(command.ToString())) is not { IsHelm: false } call
-            || call.Options.Exists(option => option.Name is not ("-n" or "--namespace" or "--replicas")))
+        if (KubeCall.ParsePlain(command) is not { IsHelm: false, Command: [] } call)
+            return null;
+        if (call.Call.Words[0].Text.Contains('/') || !call.Options.TrueForAll(option => KnownOptions.Contains(option.Name)))
             return null;
         return call.Texts switch
         {
-            ["scale", .. var names] when call.FindValue("--replicas") is { } count && FindWorkload(names) is { } workload =>
-                ("scale", $"{workload} to {count}"),
-            ["rollout", "restart", .. var names] when FindWorkload(names) is { } workload => ("restart", workload),
+            ["scale", .. var names] when call.FindValue("--replicas") is { } count => Describe("scale", names, $" to {count}"),
+            ["rollout", "restart", .. var names] => Describe("restart", names),
+            ["rollout", "undo", .. var names] => Describe("roll back", names),
+            ["delete", .. var names] => Describe("delete", names),
+            ["patch", .. var names] => Describe("edit", names),
+            ["label" or "annotate", .. var words] => Describe("edit", RemoveAssignments(words)),
+            ["set", "env" or "resources", .. var words] => Describe("edit", RemoveAssignments(words)),
+            ["set", "image", .. var words] => Describe("change the image of", RemoveAssignments(words)),
             _ => null,
         };
     }
 
-    private static string? FindWorkload(string[] names) => names switch
+    private static string[] RemoveAssignments(string[] words) => Array.FindAll(words, word => !word.Contains('='));
+
+    private static (string Verb, string Subject)? Describe(string verb, string[] names, string suffix = "") => names switch
     {
-        [var workload] when workload.Contains('/') => workload,
-        [var kind, var name] when !kind.Contains('/') => $"{kind}/{name}",
+        [var name] when name.Contains('/') => (verb, name + suffix),
+        [var kind, var name] when !kind.Contains('/') => (verb, $"{kind}/{name}{suffix}"),
         _ => null,
     };
 }
