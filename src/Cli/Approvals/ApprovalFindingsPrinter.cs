@@ -23,6 +23,7 @@ internal static class ApprovalFindingsPrinter
             PrintLines(printer, lines[false]);
         }
 
+        PrintServices(printer, approval);
         if (approval.Findings.HasMorePreviews)
             printer.PrintLine("  The approval also covers changes that are not shown here. To see them all, use cavra run output.");
         foreach (var check in others.Where(s => s.ServesStep is not null))
@@ -43,6 +44,17 @@ internal static class ApprovalFindingsPrinter
                 $"  {subject}: {StateNameFormatter.FormatStepState(step.State)}{exitCodeText}, {FormatTimeSinceEnd(step, now)}{truncationNote}");
             PrintLines(printer, ListLines(step));
         }
+    }
+
+    /// <summary>A step that only controls services has no preview to list them.</summary>
+    private static void PrintServices(CliOutputPrinter printer, ApprovalItem approval)
+    {
+        var previewed = approval.Findings.Split().Previews.Select(preview => preview.ServesStep).ToHashSet();
+        var services = approval.Recap.Services.Where(service => !previewed.Contains(service.StepNumber)).ToList();
+        if (services.Count == 0)
+            return;
+        printer.PrintLine(previewed.Count == 0 ? "  What would change:" : "  What else would change:");
+        PrintLines(printer, services.Select(service => $"{service.Action} service {service.Service}").Distinct(StringComparer.Ordinal));
     }
 
     private static string FormatHeading(ApprovalItem approval, StepFinding preview)

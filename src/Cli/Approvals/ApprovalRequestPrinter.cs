@@ -21,7 +21,7 @@ internal static partial class ApprovalRequestPrinter
         var count = approval.Covers.Exists ? approval.Covers.Count : commands.Count;
         if (approval is { RunbookId: Actors.Runbooks.AdHocCommand.RunbookId, Steps.Count: > 0 }) count = approval.Steps.Count;
         var introduction = count > 1 ? $"{count} commands, starting with " : "";
-        var firstCommand = commands.Count > 0 ? commands[0].ToCommandSummary() : "";
+        var firstCommand = commands.Count > 0 ? FormatAsTyped(approval, commands[0]).ToCommandSummary() : "";
         if (approval.GrantScope.Runs.Exists) return $"[future runs] {introduction}{firstCommand}";
         var period = approval.GrantScope.Exists ? "[1h of reads] " : null;
         var restored = approval.RestoreWarning.Length > 0 ? "[restored: may have run] " : "";
@@ -102,12 +102,13 @@ internal static partial class ApprovalRequestPrinter
         if (approval.Steps.Any(step => step.Connector == "database"))
             await PrintRowsAsync(call, approval);
         if (approval.RunbookId == Actors.Runbooks.AdHocCommand.RunbookId && !Sessions.GeneratedTicket.IsGenerated(approval.TicketId))
-            printer.PrintLine($"  the ticket's earlier commands: {CliExecutable.Name} investigate {Wire.ShellQuoting.Quote(approval.TicketId)}");
+            printer.PrintLine($"  the ticket's history: {CliExecutable.Name} investigate {Wire.ShellQuoting.Quote(approval.TicketId)}");
     }
 
-    /// <summary>Typed commands always share one approval, and an undo always needs one.</summary>
+    /// <summary>Typed commands always share one approval, an undo always needs one, and each step's effect says whether it has an undo.</summary>
     private static bool IsObvious(RuleHit rule, ApprovalItem approval) => approval.RunbookId switch
     {
+        _ when rule.Id == "approval.irreversible" => approval.Steps.Count > 0,
         Actors.Runbooks.AdHocCommand.RunbookId => rule.Id is "gate.once",
         Sessions.PlannedUndo.RunbookId => rule.Id is "gate.once" or "gate.critical",
         _ => false,
@@ -117,9 +118,12 @@ internal static partial class ApprovalRequestPrinter
     private static string FormatReason(RuleHit rule, ApprovalItem approval) =>
         rule.Id == "gate.two-key" && approval.Steps.Count == 1 ? rule.Reason.Split(": ", 2)[^1] : rule.Reason;
 
+    private static string FormatAsTyped(ApprovalItem approval, ApiValue command) =>
+        Wire.ScriptInputFormatter.RemoveHeader(command.ToCommandText(), approval.RunbookId);
+
     private static string FormatCommand(ApprovalItem approval, ApiValue command, PreviewStep step)
     {
-        var text = command.ToCommandText();
+        var text = FormatAsTyped(approval, command);
         if (approval.RunbookId == Sessions.PlannedUndo.RunbookId && text.StartsWith("undo run ", StringComparison.Ordinal))
             return "";
         return step.Fields.Any(field => field.Name == "upload") ? UploadFolderRegex.Replace(text, "") : text;

@@ -26,12 +26,20 @@ internal static class StepDetailsPrinter
         else if (!IsManualStep(step))
             PrintField(printer, "effect", summary);
         if (step.Irreversible)
-            PrintField(printer, "rollback", effect.Reversal == Sessions.Reversal.None ? "none (irreversible)" : "on request, from the saved objects");
+            PrintField(printer, "rollback", DescribeMissingRollback(effect));
         else if (effect.Reversal != Sessions.Reversal.None && step.Rollback.Exists)
             PrintField(printer, "rollback", step.Rollback.Command.ToCommandText() + FormatRollbackUser(step));
         foreach (var (name, text) in ListDetails(step).Where(detail => shared?.Contains(detail) != true))
             PrintField(printer, name, text);
     }
+
+    private static string DescribeMissingRollback(Sessions.StepEffect effect) => effect switch
+    {
+        { Reversal: not Sessions.Reversal.None } => "on request, from the saved objects",
+        // The effect's own label says so.
+        { Action: Sessions.EffectAction.Change, DestroysData: false } => "",
+        _ => "none (irreversible)",
+    };
 
     /// <summary>Prints the details that several steps all have, and returns them.</summary>
     internal static List<(string Name, string Text)> PrintShared(CliOutputPrinter printer, IReadOnlyCollection<PreviewStep> steps)

@@ -53,15 +53,15 @@ internal sealed class SlackMessageBuilder(SlackApproverFinder approvers, IPerson
     };
 
     /// <summary>A secret can be recognized by its input's name, so a command with one keeps its names until the layout masks it.</summary>
-    private string FormatCommand(StepCommand command)
+    private string FormatCommand(StepCommand command, string runbookId)
     {
-        var text = ScriptInputFormatter.RemoveHeader(PrivateDiffFilter.FilterCommand(SqlParameterTypes.FormatWithoutMarkers(command)));
+        var text = ScriptInputFormatter.RemoveHeader(PrivateDiffFilter.FilterCommand(SqlParameterTypes.FormatWithoutMarkers(command)), runbookId);
         return redactor.MaskText(text) == text ? ScriptInputFormatter.ShowValues(text) : text;
     }
 
-    private IEnumerable<string> ListTerms(ApprovalStep step)
+    private IEnumerable<string> ListTerms(ApprovalStep step, string runbookId)
     {
-        if (step.Rollback is { Automatic: false } rollback) yield return $"rollback: {FormatCommand(rollback.Command)}";
+        if (step.Rollback is { Automatic: false } rollback) yield return $"rollback: {FormatCommand(rollback.Command, runbookId)}";
         if (step.Rollback?.Become is { } user) yield return $"rollback runs as: {user}";
         if (step.Rollout is { } rollout && step.Hosts is { IsDefault: false, Length: > 1 }) yield return $"hosts at a time: {rollout.AtOnce}";
         if (!step.Writable.IsEmpty) yield return $"can write: {string.Join(", ", step.Writable)}";
@@ -114,8 +114,8 @@ internal sealed class SlackMessageBuilder(SlackApproverFinder approvers, IPerson
             var hosts = step.Hosts.IsDefaultOrEmpty ? "" : $" on {string.Join(", ", step.Hosts)}";
             var subject = step.Label is null ? $"Step {step.StepNumber}" : "Command";
             layout.AddText($"{subject}{hosts} ({PhraseFallback.GetEffect(step).ToSummary()}):");
-            layout.AddCode(FormatCommand(item.Commands[item.StepNumbers.IndexOf(step.StepNumber)]));
-            if (item.State.IsOpen()) layout.AddText(string.Join('\n', ListTerms(step)));
+            layout.AddCode(FormatCommand(item.Commands[item.StepNumbers.IndexOf(step.StepNumber)], item.RunbookId));
+            if (item.State.IsOpen()) layout.AddText(string.Join('\n', ListTerms(step, item.RunbookId)));
         }
 
         if (item.State.IsOpen()) layout.AddText(string.Join(' ', item.Rules.Select(rule => rule.Reason).Append($"Time limit: {item.TimeLimit}.")));

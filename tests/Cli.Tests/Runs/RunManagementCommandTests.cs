@@ -123,7 +123,6 @@ public sealed class RunManagementCommandTests
               step 3 runs:
                 df -h
                 effect   no automatic undo
-                rollback none (irreversible)
                 where    in a sandbox on the worker
               {CliExecutable.Name} approve 7 --step 2 --approval-id appr-7-1
 

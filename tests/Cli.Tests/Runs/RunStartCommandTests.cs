@@ -301,7 +301,7 @@ public sealed class RunStartCommandTests
         cli.Out.ShouldContain("policy   needs two keys [two-key]");
         cli.Out.ShouldContain("prod-standard: seccomp, cgroup");
         cli.Out.ShouldContain(
-            "    rollback none (irreversible)\n    where    in a sandbox on the worker\n"
+            "    effect   no automatic undo\n    where    in a sandbox on the worker\n"
                 + "    acts on  host:db-1 (3 of 3 actions used in the last 01:00:00, so approval is required)\n"
         );
     }

@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react'
 import type { ApprovalItem } from '../api/shapes'
 import type { ApprovalStep, NamedValue, StoredScript } from '../api/wire'
-import { Command } from '../design/Command'
+import { Command, formatAsTyped } from '../design/Command'
 import { Fields } from '../design/Fields'
 import { Mark } from '../design/Mark'
 import { count } from '../design/text'
@@ -87,10 +87,13 @@ export function ApprovalCommands({ item, showsUndo = true }: { item: ApprovalIte
               </span>
               {about && showsMarks && <Mark look={reversibilityLooks[getReversibility(about)]} />}
             </div>
-            {!isAutomaticUndo(item, command) && <Command command={splitEdit(command)?.header ?? hideUploadFolder(command, about)} inline />}
+            {!isAutomaticUndo(item, command) && (
+              <Command command={splitEdit(command)?.header ?? formatAsTyped(item.runbook_id, hideUploadFolder(command, about))} inline />
+            )}
             {about?.rollback && !about.rollback.automatic && (
               <div className="review-rollback small">
-                Rollback{about.rollback.become && ` as ${about.rollback.become}`}: <Command command={about.rollback.command} inline />
+                Rollback{about.rollback.become && ` as ${about.rollback.become}`}:{' '}
+                <Command command={formatAsTyped(item.runbook_id, about.rollback.command)} inline />
               </div>
             )}
             <Settings fields={fields[index]!.filter((field) => !includesField(shared, field))} />

@@ -22,6 +22,10 @@ export const removeHeader = (text: string): string =>
     .replace(/^#!\/usr\/bin\/env bash\nset -eu # ad hoc command\n(?:((?:.*\n)*?)set \+eu? # typed at a prompt\n)?/, '$1')
     .replace(/^#!cavra (.+\n)# version: \w+\n/, '$1')
 
+/** A typed script on a cluster also starts with a line that nobody typed. In a runbook, that line is the author's. */
+export const formatAsTyped = (runbookId: string, command: string | readonly string[]): string =>
+  removeHeader(runbookId === 'command' ? commandLine(command).replace(/^set -eu\n/, '') : commandLine(command))
+
 /** A command exactly as it runs. */
 export function Command({ command, inline }: { command: string | readonly string[]; inline?: boolean }) {
   return (

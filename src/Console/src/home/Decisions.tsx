@@ -3,7 +3,7 @@ import { isUndone, openQuestion, usePaused } from '../api/queries'
 import { useMe } from '../api/session'
 import type { ApprovalItem, BreakGlass, Session } from '../api/shapes'
 import type { PolicyProposal, UserProposal } from '../api/wire'
-import { Command } from '../design/Command'
+import { Command, formatAsTyped } from '../design/Command'
 import { Chip } from '../design/Mark'
 import { commandLine, count } from '../design/text'
 import { Ago, Countdown } from '../design/Time'
@@ -101,7 +101,7 @@ function DecisionLine({ item, commands }: { item: ApprovalItem; commands: Approv
       </span>
       {first && (
         <span className="line-command clip">
-          <Command command={commandLine(first).trim().replaceAll(/\n\s*/g, ' ⏎ ')} inline />
+          <Command command={formatAsTyped(item.runbook_id, first).trim().replaceAll(/\n\s*/g, ' ⏎ ')} inline />
           {commands.length > 1 && <span className="faint"> and {count(commands.length - 1, 'more command')}</span>}
         </span>
       )}

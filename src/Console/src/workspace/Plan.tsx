@@ -65,6 +65,7 @@ function PlanStep({ session, step, approvals, events, children }: PlanStepProps)
   const alone = nobodyAsked(session) && passedOver(events, step.step_number)
   const place = { ...step, hosts: (step.hosts ?? []).map((h) => h.host), host_count: step.host_counts?.total }
   const approval = approvals.findLast((a) => a.step_numbers.includes(step.step_number))
+  const approvers = step.approval_policy === 'none' ? 'not required' : quorumText(approval?.quorum ?? step.approval_policy)
   return (
     <>
       <div className="row wrap">
@@ -93,7 +94,7 @@ function PlanStep({ session, step, approvals, events, children }: PlanStepProps)
         )}
         <Fields fields={listStepFields(step)} />
         <dt>Approval</dt>
-        <dd>{alone ? <span className="tone-bad">{alone}</span> : step.approval_policy === 'none' ? 'not required' : quorumText(step.approval_policy)}</dd>
+        <dd>{alone ? <span className="tone-bad">{alone}</span> : approvers}</dd>
         {approval && <Votes approval={approval} />}
         {!!decided?.rules.length && (
           <>

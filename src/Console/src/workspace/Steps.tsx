@@ -200,9 +200,11 @@ function Gates({ step, approval, alone }: { step: Step; approval: Approval | und
   const nameOf = useNames()
   const agreed = approval?.state === 'approved'
   const isUnusual = alone !== undefined || !!approval?.votes.some((v) => v.break_glass)
+  // A preview can raise the number of approvers after the step was planned.
+  const quorum = approval?.quorum ?? step.approval_policy
   const gate =
     alone ??
-    (agreed ? `Approved by ${approval.votes.map((v) => nameOf(v.by) + voteRight(approval.quorum, v)).join(', ') || 'policy'}` : `Requires approval: ${quorumText(step.approval_policy)}`)
+    (agreed ? `Approved by ${approval.votes.map((v) => nameOf(v.by) + voteRight(approval.quorum, v)).join(', ') || 'policy'}` : `Requires approval: ${quorumText(quorum)}`)
   return (
     <span className="gates">
       {(alone || (step.approval_policy !== 'none' && step.approval_policy !== 'automatic')) && (

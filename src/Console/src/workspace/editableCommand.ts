@@ -3,7 +3,7 @@ import { readNoRollbackReason } from '../api/phraseFallback'
 import type { Session, Step } from '../api/shapes'
 import type { CommandLine } from '../commands/stored'
 import type { Form } from '../commands/usePrompt'
-import { removeHeader } from '../design/Command'
+import { formatAsTyped } from '../design/Command'
 import { commandLine } from '../design/text'
 import { isGeneratedTicket } from '../executions/profiles'
 import { findTarget, formatTarget } from '../targets/reference'
@@ -30,10 +30,10 @@ function formatStepTarget(step: Step): string {
 }
 
 const toLine = (step: Step) => ({
-  command: removeHeader(commandLine(step.command)).trimEnd(),
+  command: formatAsTyped('command', step.command).trimEnd(),
   target: formatStepTarget(step),
   become: readField(step, 'become'),
-  rollback: step.rollback ? removeHeader(commandLine(step.rollback.command)) : '',
+  rollback: step.rollback ? formatAsTyped('command', step.rollback.command) : '',
   no_rollback: readNoRollbackReason(readField(step, 'description')),
 })
 
