@@ -68,6 +68,19 @@ public sealed class TicketGrantTests(ApiFixture fixture)
             await site.Approver.WaitForStateAsync(run, state);
     }
 
+    [Theory]
+    [InlineData("sudo qshape deferred", true)]
+    [InlineData("sudo truncate -s 0 /var/log/debug.log", false)]
+    [InlineData("sudo nginx -s reload", false)]
+    public async Task KnownChange_IsNotOfferedAsARead(string command, bool isOffered)
+    {
+        await using var site = await GrantScenario.CreateAsync(fixture.CreateTenant(), Policy);
+
+        var run = await site.Approver.WaitForStateAsync(await site.StartAsync(command), "waiting_for_approval");
+
+        run.GetProperty("approvals")[0].TryGetProperty("grant_extension", out _).ShouldBe(isOffered);
+    }
+
     private static async Task ApproveAsync(GrantScenario site, long run, bool extends, int? seconds)
     {
         await site.Approver.WaitForStateAsync(run, "waiting_for_approval");

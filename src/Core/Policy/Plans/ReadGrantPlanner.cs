@@ -69,6 +69,8 @@ public sealed class ReadGrantPlanner(CompileRequest request)
     {
         if (plan.Steps is not [{ Action: StepAction.Run, Hosts.IsDefaultOrEmpty: false, Rollback: null, HasOutsideState: false } step])
             return plan;
+        if (StepEffectAnalyzer.DestroysData(step) || ReloadDetector.IsRestartOrReload(step))
+            return plan;
         var others = step.Decision.Rules.RemoveAll(rule => rule.Id is UnknownProgramRule.RuleId or PolicyEvaluator.IrreversibleApprovalRule);
         var question = PolicyQuestion.ForStep(step, request.Profile);
         if (!NeedsOnlyReadApproval(step with { Decision = step.Decision with { Rules = others } }) || request.Mode is not null
