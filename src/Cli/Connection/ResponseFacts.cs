@@ -72,7 +72,7 @@ internal static class ResponseFacts
 
     /// <summary>An estimate has no rows, and the approval does not hold the step to it.</summary>
     internal static bool IsEstimate(this Models.ApprovalItem request, Models.StepFinding preview) =>
-        request.Steps.Any(step => step.StepNumber == preview.StepNumber && step.Inspection.IsEstimate);
+        preview.IsEstimate || request.Steps.Any(step => step.StepNumber == preview.StepNumber && step.Inspection.IsEstimate);
 
     internal static bool IsWaitingForLock(this Models.SessionView run) => run.WaitsForLock || PhraseFallback.IsLockWait(run.Detail);
 

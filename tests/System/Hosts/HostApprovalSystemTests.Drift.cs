@@ -159,6 +159,8 @@ public sealed partial class HostApprovalSystemTests
 
         request.ShouldContain("not known yet");
         request.ShouldNotContain("unchanged");
+        if (command.Contains("sed"))
+            request.ShouldNotMatch("What would change: sudo sed.*covered by the approval|What would change, covered");
         await Site.ApproveAsync(run, "completed");
         (await ReadSaverAsync()).ShouldBe(state);
     }

@@ -61,6 +61,20 @@ public sealed partial class HostApprovalSystemTests
         ((bool?)request["steps"]![0]!["inspection"]!["is_complete_estimate"]).ShouldBe(isComplete);
     }
 
+    [Fact]
+    public async Task Diff_BesideAnUnknownProgram_IsNotSaidToBindTheStep()
+    {
+        await Site.RunOnWebAsync(InspectedFiles);
+        var run = await SubmitLinesAsync(["sudo sed -i s/old/new/ /srv/seen/a.conf && sudo sync"]);
+
+        var request = await Site.RunCliAsync("approvals", $"{run}");
+
+        request.ShouldContain("other parts of the command are not previewed");
+        request.ShouldNotContain("an earlier command");
+        request.ShouldNotContain("covered by the approval");
+        await Site.ApproveAsync(run, "completed");
+    }
+
     [Theory]
     [InlineData("private.conf", null, true)]
     [InlineData("private.conf", true, true)]

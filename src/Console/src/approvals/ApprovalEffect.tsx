@@ -25,7 +25,7 @@ export const listPreviews = (item: ApprovalItem): StepFinding[] =>
   (item.findings?.steps ?? []).filter((step) => step.is_preview).sort((a, b) => a.step_number - b.step_number)
 
 const isEstimate = (item: ApprovalItem, preview: StepFinding) =>
-  item.steps.some((step) => step.step_number === preview.step_number && step.inspection?.is_estimate)
+  preview.is_estimate || item.steps.some((step) => step.step_number === preview.step_number && step.inspection?.is_estimate)
 
 /** The approval then covers only the commands. */
 function hasOnlyEstimates(item: ApprovalItem): boolean {
@@ -47,7 +47,9 @@ export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
     .filter((step) => !describedSteps.includes(step.step_number) && !step.inspection?.is_complete_estimate)
   // A list of matches has its own warning about what it omits.
   const hasList = (step: ApprovalStep) => step.inspection?.state === 'succeeded' && findField(step, 'listed_in_step') !== undefined
-  const incomplete = item.steps.filter((step) => step.effect?.preview === 'incomplete' && !hasList(step))
+  // So does a diff that the step is not held to.
+  const hasDoubt = (step: ApprovalStep) => step.inspection?.state === 'succeeded' && step.inspection.is_unbound
+  const incomplete = item.steps.filter((step) => step.effect?.preview === 'incomplete' && !hasList(step) && !hasDoubt(step))
   const describe = (steps: ApprovalStep[]) => (item.steps.length === 1 ? 'The command' : <UserText>{formatSteps(steps)}</UserText>)
   const rowPreviews = previews.filter((step) => hasRows(item, step))
   const hasEstimates = previews.some((preview) => isEstimate(item, preview))

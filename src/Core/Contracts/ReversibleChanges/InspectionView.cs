@@ -24,6 +24,9 @@ public sealed record InspectionView
     /// <summary>Whether the inspection only informs, so that the step runs even if its result differs. Default: false.</summary>
     [Id(601), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsEstimate { get; init; }
 
+    /// <summary>Whether something else can affect the result, so that the step is not held to its diff (additive). Default: false.</summary>
+    [Id(603), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsUnbound { get; init; }
+
     /// <summary>Whether an estimate covers the whole command. Default: false.</summary>
     [Id(602), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsCompleteEstimate { get; init; }
 

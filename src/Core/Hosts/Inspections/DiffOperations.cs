@@ -19,6 +19,9 @@ public static class DiffOperations
             : effects.Operations;
     }
 
+    /// <summary>Returns whether the command also does something that <see cref="List"/> omits because it cannot be calculated.</summary>
+    public static bool HasUnknownPart(PlannedStep step) => HostCommandAnalyzer.AnalyzeForUndo(step, step.Command, []).Problem is not null;
+
     /// <summary>Returns whether the operation puts lines into a file. An editor's patch is its own diff.</summary>
     public static bool WritesText(HostOperation operation) =>
         operation is { Kind: Edit or Write, Edit: null, Content: { Text.Length: > 1 } or { Files.IsEmpty: false } or { Filters.IsEmpty: false } };

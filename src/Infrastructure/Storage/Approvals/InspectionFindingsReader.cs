@@ -49,6 +49,8 @@ internal sealed class InspectionFindingsReader(DatabaseExecutor database)
             finding = finding with { HasMore = finding.HasMore || step.Inspection!.ListSteps().Length > MaxChunks };
             if (step.Inspection!.IsEstimate)
                 finding = finding with { IsEstimate = true, Output = $"{StepEstimate.Label}\n{finding.Output}" };
+            else if (step.Inspection.IsUnbound)
+                finding = finding with { IsEstimate = true };
             items = items.SetItem(index, items[index] with { Findings = findings with { Steps = [finding, .. findings.Steps] } });
         }
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Preview;
@@ -8,6 +9,8 @@ internal static class DiffDoubt
     /// <summary>Returns the warning, or null if the diff is exact.</summary>
     internal static string? Find(CommandInvocation preview, bool isBinding)
     {
+        if (!isBinding && DiffOperations.HasUnknownPart(new PendingChanges(preview.Step, preview.Host!.Name).Change))
+            return "Warning: other parts of the command are not previewed, so its result is not known yet. This preview is an estimate.\n";
         if (!isBinding || !preview.Step.Planned!.Outputs[0].Ignore.IsDefaultOrEmpty)
             return Format("an earlier command or another program may change the same files");
         return new PendingChanges(preview.Step, preview.Host!.Name).MayServiceWrite ? Format("a service may write these files as it stops") : null;

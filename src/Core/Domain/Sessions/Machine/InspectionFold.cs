@@ -74,6 +74,7 @@ internal static class InspectionFold
             UndoObstacle = RefusedUndoRules.IsUnsaved(session, step) ? RefusedUndoRules.FindObstacle(session, step) : null,
             HasPrivateDiff = progress.Hosts.Values.Any(host => host.HasPrivateDiff),
             IsEstimate = planned.IsEstimate,
+            IsUnbound = planned is { IsEstimate: false, IsBinding: false } && (planned.ShowsDiff || step.Cluster is not null),
             Attempt = progress.Attempt,
             StartedAt = progress.StartedAt,
         };
