@@ -76,6 +76,7 @@ internal static partial class ApprovalRequestPrinter
         await call.LoadNamesAsync();
         var title = approval.Recap.Headline is { Length: > 0 } headline ? headline : approval.Title;
         printer.PrintLine($"run {approval.SessionId}, {title}, started by {printer.Names.Format(approval.RequestedBy)}");
+        PrintUndoneCommands(printer, approval);
         foreach (var objection in RunRecordPrinter.FormatObjections(approval.Recap, printer.Names))
             printer.PrintWrapped($"objection: {objection}", "  ");
         if (approval.Origin.EmergencyLogin is { Length: > 0 } login) printer.PrintLine($"  warning: started with emergency login {login}");
@@ -91,6 +92,10 @@ internal static partial class ApprovalRequestPrinter
         if (approval.RestoreWarning is { Length: > 0 } restored) printer.PrintWrapped($"warning: {restored}", "  ");
         foreach (var rule in approval.Rules.Where(rule => !IsObvious(rule, approval)))
             printer.PrintWrapped($"approval required: {FormatReason(rule, approval)} [{rule.Id}]", "  ");
+        if (approval.RunbookId == Sessions.PlannedUndo.RunbookId && approval.Quorum != "1 of approver")
+            printer.PrintLine("  An undo needs the same approvers as the changes that it reverses.");
+        if (!IsTyped(approval) && approval.Steps.Count > 0 && approval.Steps.All(step => step.ReadOnly))
+            printer.PrintLine("  This request changes nothing, but later steps of the runbook might.");
         if (approval.HostOrder is { Length: > 0 } order) printer.PrintWrapped(order, "  ");
         if (approval.FailureEffect is { Length: > 0 } failure) printer.PrintWrapped(failure, "  ");
         if (!approval.GrantScope.Runs.Exists) PrintGrantRequest(printer, approval.GrantScope);
@@ -103,6 +108,16 @@ internal static partial class ApprovalRequestPrinter
             await PrintRowsAsync(call, approval);
         if (approval.RunbookId == Actors.Runbooks.AdHocCommand.RunbookId && !Sessions.GeneratedTicket.IsGenerated(approval.TicketId))
             printer.PrintLine($"  the ticket's history: {CliExecutable.Name} investigate {Wire.ShellQuoting.Quote(approval.TicketId)}");
+    }
+
+    private static bool IsTyped(ApprovalItem approval) =>
+        approval.RunbookId is Actors.Runbooks.AdHocCommand.RunbookId or Sessions.PlannedUndo.RunbookId;
+
+    /// <summary>The headline of an undo has only the numbers of the runs. Its title also has their commands.</summary>
+    private static void PrintUndoneCommands(CliOutputPrinter printer, ApprovalItem approval)
+    {
+        if (approval is { RunbookId: Sessions.PlannedUndo.RunbookId, Recap.Headline.Length: > 0 } && approval.Title.Split(": ", 2) is [_, var undone])
+            printer.PrintWrapped($"undoes: {undone}", "  ");
     }
 
     /// <summary>Typed commands always share one approval, an undo always needs one, and each step's effect says whether it has an undo.</summary>
@@ -142,9 +157,10 @@ internal static partial class ApprovalRequestPrinter
             var sheet = sheets.GetValueOrDefault(step, PreviewStep.Empty);
             if (!sheet.Exists && sheets.Count > 0) continue;
             var account = StepDetailsPrinter.GetBecomeUser(sheet.Fields);
+            var omitted = shared.Append(("become", account));
             printer.PrintLine($"  {FormatSubject(approval, step, sheet)}runs{(account.Length > 0 ? " as " + account : "")}:");
             if (FormatCommand(approval, command, sheet) is { Length: > 0 } text) printer.PrintIndented(text.ToCommandBlock());
-            StepDetailsPrinter.PrintStepDetails(printer, sheet, isUndo: approval.RunbookId == Sessions.PlannedUndo.RunbookId, shared);
+            StepDetailsPrinter.PrintStepDetails(printer, sheet, isUndo: approval.RunbookId == Sessions.PlannedUndo.RunbookId, omitted);
             PrintScripts(printer, approval.Steps.Where(other => other.StepNumber == step).SelectMany(other => other.Scripts));
             foreach (var listStep in MatchListPrinter.FindListSteps(sheet.Fields))
                 await new MatchListPrinter(call, approval.SessionId, listStep).PrintSamplesAsync();

@@ -80,11 +80,13 @@ internal static class StepDetailsPrinter
         ? ("uses", $"the folder {Sessions.StepFolderFormatter.GetName(file.Name)}")
         : ("file", $"{file.Name}, {file.Size} bytes, sha256 {file.Sha256}");
 
-    /// <summary>Formats the targets that the step locks, excluding its hosts, which are listed separately.</summary>
+    /// <summary>Formats the targets that the step locks, excluding its hosts and its own target, which are listed separately.</summary>
     private static string FormatLockTargets(PreviewStep step)
     {
-        var hosts = step.Hosts.Select(TargetLockNames.ForHost).ToHashSet();
-        return RangeListFormatter.FormatNames(step.Targets.Where(t => !hosts.Contains(t)));
+        var ownTarget = step.Fields.Where(field => field.Name == Actors.Targets.TargetReference.Field)
+            .Select(field => field.Value.Replace('/', ':'));
+        var listed = step.Hosts.Select(TargetLockNames.ForHost).Concat(ownTarget).ToHashSet();
+        return RangeListFormatter.FormatNames(step.Targets.Where(t => !listed.Contains(t)));
     }
 
     /// <summary>Prints the fields that the runbook declares for the step.</summary>

@@ -4,7 +4,7 @@ import type { ApprovalStep, NamedValue, StoredScript } from '../api/wire'
 import { Command, formatAsTyped } from '../design/Command'
 import { Fields } from '../design/Fields'
 import { Mark } from '../design/Mark'
-import { count } from '../design/text'
+import { commandLine, count } from '../design/text'
 import { fileTexts, otherTargets } from '../design/Where'
 import { splitEdit } from '../diff/edits'
 import { targetKinds } from '../targets/kinds'
@@ -53,7 +53,7 @@ function describeLoops(steps: readonly ApprovalStep[]): string {
 
 /** Nothing runs these words. The step's name says which run it undoes. */
 const isAutomaticUndo = (item: ApprovalItem, command: string | string[]): boolean =>
-  item.runbook_id === 'undo' && Array.isArray(command) && command[0] === 'undo'
+  item.runbook_id === 'undo' && commandLine(command).startsWith('undo run ')
 
 const hideUploadFolder = (command: string | string[], step: ApprovalStep | undefined) =>
   step && findField(step, 'upload') && Array.isArray(command) ? command.map((word) => word.replace(/^\/run\/cavra\/files\/\w+\//, '')) : command

@@ -74,5 +74,7 @@ export function summarizeRequest({ runbook_id, steps, recap }: Pick<ApprovalItem
   // The request covers only the waiting steps of a runbook.
   if (runbook_id !== 'command' && weakest === 'not_needed') return { ...reversibilityLooks.not_needed, word: 'Read-only step', detail: 'This step changes nothing, but later steps might.' }
   const look = { ...reversibilityLooks[weakest], word: sentence(label) }
-  return others.length === 0 ? { ...look, detail: explanations[weakest] } : look
+  if (others.length > 0) return look
+  const restoresObjects = weakest === 'exact' && steps.some((step) => step.fields?.some((field) => field.name === 'cluster'))
+  return { ...look, detail: restoresObjects ? 'Cavra can restore the objects that this changes, but not what controllers do next.' : explanations[weakest] }
 }

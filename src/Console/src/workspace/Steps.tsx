@@ -82,7 +82,7 @@ function StepList({ session, steps, approvals, ...rest }: { session: Session; st
             <ol>
               {group.steps.map(({ step, batches }) => (
                 <Fragment key={batches[0]!.step_number}>
-                  {batches[0]!.step_number === noReturn && session.steps.length > 1 && (
+                  {batches[0]!.step_number === noReturn && withoutPreviews(session.steps).length > 1 && (
                     <li className="no-return">
                       <Icon name="noReturn" size={13} /> Point of no return
                     </li>

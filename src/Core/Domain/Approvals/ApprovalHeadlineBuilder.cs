@@ -56,7 +56,9 @@ internal static class ApprovalHeadlineBuilder
 
         // Too many different actions are no easier to read than their commands, and leaving one out would hide it.
         string[] forms = [FormatPhrases(actions, maxNamedCommands: int.MaxValue), FormatPhrases(actions, MaxNamedSubjects)];
-        return AddPlaces(Array.Find(forms, form => form.Length <= MaxLength) ?? "make several changes", request);
+        if (Array.Find(forms, form => form.Length <= MaxLength) is { } text)
+            return AddPlaces(text, request);
+        return actions.Count == 1 ? null : AddPlaces("make several changes", request);
     }
 
     private static bool IsShortCommand(string title) => title.Length <= MaxCommandTitleLength && !title.Contains('↵');

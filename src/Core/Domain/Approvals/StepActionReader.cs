@@ -15,7 +15,6 @@ internal static class StepActionReader
 {
     private const string Files = "files";
     private const int MaxListedCommands = 20;
-    private const int MaxQuotedLineLength = 120;
 
     public static List<StepAction> Read(ApprovalStep step, StepCommand command)
     {
@@ -53,13 +52,11 @@ internal static class StepActionReader
     private static StepAction NameScript(ApprovalStep step, string text)
     {
         var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Length;
-        var subject = lines switch
-        {
-            > 1 => $"a script of {lines} lines",
-            _ when step.Name.Length > MaxQuotedLineLength => "a long one-line script",
-            _ => $"“{step.Name}”",
-        };
-        return new("run", subject, StepAction.Commands);
+        if (lines > 1)
+            return new("run", $"a script of {lines} lines", StepAction.Commands);
+
+        // A shortened line could end before one of its commands.
+        return new("run", AdHocRunbookBuilder.IsWholeInName(text) ? $"“{step.Name}”" : "a long one-line script", StepAction.Commands);
     }
 
     private static List<StepAction> ReadHostCommand(StepCommand command)
@@ -70,10 +67,10 @@ internal static class StepActionReader
         return actions.Contains(null) ? [] : [.. actions.OfType<StepAction>()];
     }
 
-    /// <summary>A deletion has its whole path, because its name alone says too little.</summary>
+    /// <summary>A deletion has its whole path, and so does a name without an extension, because these names say too little.</summary>
     private static StepAction? Describe(HostOperation operation)
     {
-        var name = Path.GetFileName(operation.Target);
+        var name = Path.HasExtension(operation.Target) ? Path.GetFileName(operation.Target) : operation.Target;
         return operation switch
         {
             { IsContainer: true } or { IsExpandedOnHost: true } => null,
@@ -83,6 +80,7 @@ internal static class StepActionReader
             { Kind: HostOperationKind.Write } => new(operation.Has("a") ? "append to" : "write", name, Files),
             { Kind: HostOperationKind.Copy or HostOperationKind.Install } => new("copy to", operation.Target, "paths"),
             { Kind: HostOperationKind.Move } => new("move", $"{operation.Source} to {operation.Target}", Files),
+            { Kind: HostOperationKind.Symlink } => new("link", $"{operation.Target} to {operation.Source}", "paths"),
             { Kind: HostOperationKind.Remove } => new("delete", operation.Target, Files),
             { Kind: HostOperationKind.MakeDirectory } => new("create", operation.Target, "directories"),
             { Kind: HostOperationKind.ChangeMode, Mode: { } mode } => new($"set mode {mode} on", operation.Target, "paths"),

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Code;
+using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Hosts.Programs;
 
@@ -32,7 +33,7 @@ internal static class UnknownProgramRule
             return null;
         if (FindDeniedHost(command, data) is { } host)
             return [(RuleEffect.Deny, new RuleHit(DeniedHostChecker.RuleId, $"Steps are not allowed to connect to {host}."))];
-        var reason = question.IsOnHosts && FindKnownTool(command) is { } tool
+        var reason = FindKnownTool(question, command) is { } tool
             ? $"A change with {tool} needs approval."
             : $"Cavra does not know what this does, because it is not on the allow-list: {description}.";
         var unknown = (RuleEffect.Approval, new RuleHit(RuleId, reason));
@@ -57,14 +58,21 @@ internal static class UnknownProgramRule
             : (RuleEffect.Deny, new RuleHit(PolicyEvaluator.AllowListRule, $"{cause} To allow it, add it to `allow` in {data.Source}."));
     }
 
-    private static string? FindKnownTool(AnalyzedCommand command)
+    private static string? FindKnownTool(PolicyQuestion question, AnalyzedCommand command)
     {
+        // The API server says what these verbs would do.
+        if (!question.IsOnHosts)
+            return question.Cluster is not null && IsPreviewedKubectl(command) ? "kubectl" : null;
         if (ContainerRules.IsKnown(command))
             return "Docker";
         if (command.Program is "sed" or "systemctl" or "service" && command.Arguments.Any(IsKnownAction))
             return command.Program;
         return GitCommands.IsKnown(command) ? "Git" : null;
     }
+
+    private static bool IsPreviewedKubectl(AnalyzedCommand command) => command.Program == "kubectl"
+        && KubeCall.FromWords(command.Arguments.Select(word => word.Text).Prepend(command.Program)).Verb
+            is "autoscale" or "create" or "expose" or "replace" or "set" or "taint";
 
     /// <summary>Cavra previews and undoes these. Code that a sed program hides has a rule of its own.</summary>
     private static bool IsKnownAction(ShellWord word) =>

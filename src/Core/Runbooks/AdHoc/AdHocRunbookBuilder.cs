@@ -205,6 +205,8 @@ public static class AdHocRunbookBuilder
         return line.Length <= MaxNameLength ? line : line[..(MaxNameLength - 4)] + " ...";
     }
 
+    internal static bool IsWholeInName(string line) => line.Length <= MaxNameLength;
+
     private static string EndLine(string line)
     {
         // After a semicolon, the next line would look like part of a comment.

@@ -6,7 +6,10 @@ namespace Cavra.Actors.Runbooks.Kubernetes;
 internal static class KubeActionReader
 {
     private static readonly string[] KnownOptions =
-        ["-n", "--namespace", "--replicas", "-c", "--container", "-p", "--patch", "--type", "--overwrite", "--limits", "--requests", "--to-revision"];
+    [
+        "-n", "--namespace", "--replicas", "-c", "--container", "-p", "--patch", "--type", "--overwrite", "--limits", "--requests", "--to-revision",
+        "--timeout", "--wait",
+    ];
 
     /// <summary>Returns null for any other command, and for one with an option that could change its meaning.</summary>
     public static (string Verb, string Subject)? Read(string command)
@@ -20,6 +23,7 @@ internal static class KubeActionReader
             ["scale", .. var names] when call.FindValue("--replicas") is { } count => Describe("scale", names, $" to {count}"),
             ["rollout", "restart", .. var names] => Describe("restart", names),
             ["rollout", "undo", .. var names] => Describe("roll back", names),
+            ["rollout", "status", .. var names] => Describe("wait for", names),
             ["delete", .. var names] => Describe("delete", names),
             ["patch", .. var names] => Describe("edit", names),
             ["label" or "annotate", .. var words] => Describe("edit", RemoveAssignments(words)),

@@ -166,6 +166,8 @@ internal static class FailurePolicyFormatter
     private static string FormatNumbers(SessionPlan plan, List<int> numbers)
     {
         var labels = new StepLabeler(plan);
+        if (numbers is [var only] && labels.IsOnlyCommand(only))
+            return labels.Mention(only);
         if (!labels.IsNumbered)
             return labels.MentionByPosition(numbers);
         if (numbers.Count == 1)
