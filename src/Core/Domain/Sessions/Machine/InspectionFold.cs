@@ -74,11 +74,14 @@ internal static class InspectionFold
             UndoObstacle = RefusedUndoRules.IsUnsaved(session, step) ? RefusedUndoRules.FindObstacle(session, step) : null,
             HasPrivateDiff = progress.Hosts.Values.Any(host => host.HasPrivateDiff),
             IsEstimate = planned.IsEstimate,
-            IsUnbound = planned is { IsEstimate: false, IsBinding: false } && (planned.ShowsDiff || step.Cluster is not null),
+            IsUnbound = planned is { IsEstimate: false, IsBinding: false } && HasDiff(step, planned),
             Attempt = progress.Attempt,
             StartedAt = progress.StartedAt,
         };
     }
+
+    private static bool HasDiff(PlannedStep step, PlannedInspection planned) =>
+        step.AllHosts.IsEmpty ? !SqlScript.IsCheck(planned.Command) : planned.ShowsDiff;
 
     /// <summary>Presents an undo's preview as an inspection if it has a diff that only approvers see.</summary>
     public static InspectionView? BuildUndoView(Session session, PlannedStep step) =>
