@@ -92,7 +92,7 @@ public sealed partial class HostApprovalSystemTests
 
         await Site.RunOnWebAsync("seq 9 | sed s/5/five/ | cmp - /etc/listed");
         var timeline = await Site.RunCliAsync("investigate", "EDIT-2", "--timeline");
-        timeline.ReplaceLineEndings(" ").ShouldMention("Edit listed on web-1 as root ... Applied ... edit /etc/listed ... +five ... Approved by");
+        timeline.ReplaceLineEndings(" ").ShouldMention("Edit /etc/listed on web-1 as root ... Applied ... edit /etc/listed ... +five ... Approved by");
         (await Site.RunCliAsync("runbook", "draft", "EDIT-2")).ReplaceLineEndings(" ").ShouldMention("rollback: auto ... sed -i ... five");
     }
 }

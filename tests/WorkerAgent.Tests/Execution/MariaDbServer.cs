@@ -84,6 +84,10 @@ public sealed class MariaDbServer : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
+        // After a crash, the tests report only that they cannot connect.
+        var crash = _process is { HasExited: true }
+            ? $"The database server exited with {_process.ExitCode}: {await File.ReadAllTextAsync(Path.Combine(_folder, "log"))}"
+            : null;
         if (_process is not null)
         {
             _process.Kill();
@@ -92,6 +96,8 @@ public sealed class MariaDbServer : IAsyncLifetime
         }
 
         Directory.Delete(_folder, recursive: true);
+        if (crash is not null)
+            await Console.Error.WriteLineAsync(crash);
     }
 
     /// <summary>Returns the server program in a folder of the test cache, or null.</summary>
