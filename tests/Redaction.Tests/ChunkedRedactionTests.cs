@@ -83,6 +83,7 @@ public sealed class ChunkedRedactionTests
     /// <summary>Regression cases: seeds that found a bug in the past.</summary>
     [Theory]
     [InlineData(2043386446)]
+    [InlineData(-1429032802)]
     public void E01_Redact_RegressionSeeds_MatchesUnsplitOutput(int seed) => AssertSplitMatchesUnsplit(seed);
 
     [Theory]

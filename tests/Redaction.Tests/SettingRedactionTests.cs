@@ -144,6 +144,15 @@ public sealed class SettingRedactionTests
         HardcodedSecretFinding.FindSecrets(Fill(template, Secret)).ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData("db_password_#=§")]
+    [InlineData("db_password_#x=§")]
+    [InlineData("cache_key#x=1")]
+    [InlineData("token#x: 1")]
+    public Task Name_WithLongNumber_IsJudged(string template) =>
+        Task.Run(() => AssertMasks(template.Replace("#", new string('7', 80), StringComparison.Ordinal)), TestContext.Current.CancellationToken)
+            .WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+
     private static string Fill(string template, string value) => template.Replace("§", value, StringComparison.Ordinal);
 
     private static void AssertMasks(string template, string secret = Secret)

@@ -26,9 +26,9 @@ internal static partial class SettingNameClassifier
 
     private const string PasswordWord = "(pass_?(word|wd|phrase|code)|secret)";
 
-    // Words that tell several secrets of one kind apart.
+    // Words that tell several secrets of one kind apart. Each repetition takes one digit, so that a number can match in only one way.
     private const string Instance =
-        "(_?[0-9]+|_(replica|primary|master|slave|prod|production|staging|dev|test|old|new|ro|rw|in|admin|root|value|plain|base64|b64|sha2))*";
+        "(_?[0-9]|_(replica|primary|master|slave|prod|production|staging|dev|test|old|new|ro|rw|in|admin|root|value|plain|base64|b64|sha2))*";
 
     internal static Secrecy Classify(ReadOnlySpan<char> name)
     {
