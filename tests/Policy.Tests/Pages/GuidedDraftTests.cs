@@ -117,6 +117,8 @@ public sealed class GuidedDraftTests
     [InlineData("pid=$(pgrep java)\necho $pid", true)]
     [InlineData("grep a log || true", false)]
     [InlineData("grep a log | wc -l", false)]
+    [InlineData("grep a log &>/dev/null", true)]
+    [InlineData("grep a >&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&>>&> | wc", false)]
     [InlineData("if ps ax | grep -q a; then uptime; fi", false)]
     [InlineData("echo 'use | grep a'", false)]
     public void Draft_SearchThatDecidesExitCode_IsFlagged(string command, bool isFlagged) =>

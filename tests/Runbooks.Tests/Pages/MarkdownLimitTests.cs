@@ -18,5 +18,18 @@ public sealed class MarkdownLimitTests
         MarkdownRunbookParser.ParseBody($"{table}\n```sh\n{Repeat("[a](", 40_000)}\n```\n").ShouldNotBeNull();
     }
 
+    [Theory]
+    [InlineData("msg=\"done\"", true)]
+    [InlineData("./deploy.sh", false)]
+    public void Line_WithManyQuotedFields_IsClassified(string end, bool isOutput) =>
+        (ShellLineClassifier.Classify(Repeat("a=\"b\" ", 40) + end) == ShellLineKind.Output).ShouldBe(isOutput);
+
+    [Fact]
+    public void ContainerCommand_WithManyOptions_IsClassified()
+    {
+        MarkdownRunbookHeuristics.NeverExits($"docker exec {Repeat("-w ", 300)}").ShouldBeFalse();
+        MarkdownRunbookHeuristics.NeverExits($"docker exec -i {Repeat("-e A=1 ", 40)}web tail -f log").ShouldBeTrue();
+    }
+
     private static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
 }

@@ -347,7 +347,7 @@ public static partial class RunbookDraftGenerator
 
     // Matches grep at the end of a pipeline, unless a condition or `||` handles its exit code.
     private static BoundedRegex FinalSearchRegex => field ??= new(
-        @"(^|;)(?!\s*(if|elif|while|until|!)\s)([^;]*[|&(`])?\s*(sudo\s+)?(\S*/)?([zefp]?grep|rg)\s([^|;&]|>&|&>)*(;|$)",
+        @"(^|;)(?!\s*(if|elif|while|until|!)\s)([^;]*[|&(`])?\s*(sudo\s+)?(\S*/)?([zefp]?grep|rg)\s(?>>&|&>|[^|;&])*(;|$)",
         RegexOptions.ExplicitCapture);
 
     private static BoundedRegex QuotedTextRegex => field ??= new("""'[^']*'|"(?!\$\()[^"]*"|\\.""");

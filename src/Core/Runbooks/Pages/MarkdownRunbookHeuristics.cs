@@ -75,7 +75,7 @@ internal static partial class MarkdownRunbookHeuristics
 
     private static BoundedRegex ContainerCommandRegex => field ??= new(
         @"\b(kubectl|oc)\b.*?\s(exec|run|debug|rsh)\s(.*?\s)?--\s+(?<command>\S.*)"
-            + @"|\b(docker|podman)\s+exec\s+(-[uew]\s+\S+\s+|-\S+\s+)*[^\s-]\S*\s+(?<command>\S.*)", RegexOptions.ExplicitCapture);
+            + @"|\b(docker|podman)\s+exec\s+(?>-[uew]\s+\S+\s+|-\S+\s+)*[^\s-]\S*\s+(?<command>\S.*)", RegexOptions.ExplicitCapture);
 
     [GeneratedRegex(@"(^|[\s/])((ba|a|da|z)?sh|su|sudo|chroot|nsenter)([\s'""]|$)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex ShellProgramRegex();

@@ -64,7 +64,7 @@ internal static partial class ShellLineClassifier
 
     // Matches what kubectl prints after a change, such as `pod "web-0" deleted`, and log lines, which a shell would run as assignments.
     private static BoundedRegex ResultRegex => field ??= new(
-        @"^[a-z][\w.]*(/\S+| ""\S+"") [a-z]+ed$|^([a-z]+=(""[^""]*""|\S+) )+msg=", RegexOptions.ExplicitCapture);
+        @"^[a-z][\w.]*(/\S+| ""\S+"") [a-z]+ed$|^([a-z]+=(?>""[^""]*"" |\S+ ))+msg=", RegexOptions.ExplicitCapture);
 
     private static BoundedRegex TabSeparatedRegex => field ??= new(@"^\S+\t+[^\s#-]\S*\t+[^\s#]");
 
