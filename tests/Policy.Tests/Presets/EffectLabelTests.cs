@@ -23,6 +23,21 @@ public sealed class EffectLabelTests
     }
 
     [Theory]
+    [InlineData(Reversal.None, true, "destroys data, other steps can be undone")]
+    [InlineData(Reversal.None, false, "no automatic undo, other steps can be undone")]
+    [InlineData(Reversal.Unknown, false, "effect unknown, other steps can be undone")]
+    [InlineData(Reversal.Partial, false, "can be undone in part")]
+    [InlineData(Reversal.Command, false, "can be undone")]
+    public void Request_WithAnotherStepThatCanBeUndone_DoesNotPromiseThatForAll(Reversal reversal, bool destroysData, string label)
+    {
+        var undoable = new StepEffect(EffectAction.Change, Reversal.Exact, PreviewCoverage.None, []);
+
+        var labels = StepEffect.ListLabels([undoable, undoable with { Reversal = reversal, DestroysData = destroysData }]);
+
+        string.Join(", ", labels).ShouldBe(label);
+    }
+
+    [Theory]
     [InlineData("pg_restore -l /srv/backup.dump > /tmp/list")]
     [InlineData("rsync -a --delay-updates /srv/new/ /srv/shop/")]
     [InlineData("rsync -an --delete /srv/new/ /srv/shop/")]

@@ -18,8 +18,8 @@ it.each([
 })
 
 it('words a mixed request as the server does', () => {
-  const request = { runbook_id: 'command', steps: toSteps([change('exact'), change('none')]), recap: { effect_label: 'no automatic undo, can be undone' } }
-  expect(summarizeRequest(request)).toMatchObject({ word: 'No automatic undo, can be undone', tone: 'wait' })
+  const request = { runbook_id: 'command', steps: toSteps([change('exact'), change('none')]), recap: { effect_label: 'no automatic undo, other steps can be undone' } }
+  expect(summarizeRequest(request)).toMatchObject({ word: 'No automatic undo, other steps can be undone', tone: 'wait' })
 })
 
 it('only a step that destroys data is red', () => {

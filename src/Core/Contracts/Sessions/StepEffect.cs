@@ -29,11 +29,20 @@ public sealed record StepEffect(EffectAction Action, Reversal Reversal, PreviewC
     };
 
     /// <summary>Lists the distinct labels, least reversible first. Reads are omitted if there are other steps.</summary>
-    public static IEnumerable<string> ListLabels(IReadOnlyList<StepEffect> effects) => effects
-        .Where(effect => effect.Action != EffectAction.Read).DefaultIfEmpty(effects[0])
-        .OrderByDescending(effect => (effect.DestroysData, effect.Reversal))
-        .Select(effect => effect.ToLabel())
-        .Distinct(StringComparer.Ordinal);
+    public static IEnumerable<string> ListLabels(IReadOnlyList<StepEffect> effects)
+    {
+        var changes = effects.Where(effect => effect.Action != EffectAction.Read).DefaultIfEmpty(effects[0]).ToList();
+        var labels = changes.Where(effect => !effect.HasUndo())
+            .OrderByDescending(effect => (effect.DestroysData, effect.Reversal))
+            .Select(effect => effect.ToLabel())
+            .Distinct(StringComparer.Ordinal)
+            .ToList();
+        var weakestUndo = changes.Where(effect => effect.HasUndo()).MaxBy(effect => effect.Reversal == Reversal.Partial);
+        // "Destroys data, can be undone" would promise that the data comes back.
+        if (weakestUndo is not null)
+            labels.Add(labels.Count > 0 ? $"other steps {weakestUndo.ToLabel()}" : weakestUndo.ToLabel());
+        return labels;
+    }
 
     /// <summary>Returns the label with the users, and a warning if the preview is incomplete.</summary>
     public string ToSummary()
@@ -42,6 +51,8 @@ public sealed record StepEffect(EffectAction Action, Reversal Reversal, PreviewC
         var warning = Preview == PreviewCoverage.Incomplete ? ", preview incomplete" : "";
         return ToLabel() + users + warning;
     }
+
+    private bool HasUndo() => !DestroysData && Reversal is Reversal.Exact or Reversal.State or Reversal.Command or Reversal.Partial;
 }
 
 /// <summary>Whether a step changes anything.</summary>
