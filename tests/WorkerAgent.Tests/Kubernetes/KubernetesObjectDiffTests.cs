@@ -7,6 +7,7 @@ public sealed class KubernetesObjectDiffTests
 {
     [Theory]
     [InlineData("{'status':{'a':1},'metadata':{'resourceVersion':'1','managedFields':[1]}}", "{'status':{'a':2},'metadata':{'resourceVersion':'2'}}", "")]
+    [InlineData("{'metadata':{'annotations':{}}}", "{'metadata':{'annotations':{'kubectl.kubernetes.io/last-applied-configuration':'{}'}}}", "")]
     [InlineData("{'a':1}", "{'a':'1'}", "- a: 1\n+ a: \"1\"\n")]
     [InlineData("{'a':['x','y','z']}", "{'a':['x','z','w']}", "  a:\n-   - y\n+   - w\n")]
     [InlineData("{'a':[{'name':'x'},{'name':'y'}]}", "{'a':[{'name':'y'},{'name':'x'}]}", "  a:\n-   - name: x\n+   - name: x\n")]

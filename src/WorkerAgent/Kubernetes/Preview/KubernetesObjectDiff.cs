@@ -41,7 +41,8 @@ internal sealed class KubernetesObjectDiff
         foreach (var name in VolatileMetadata)
             metadata.Remove(name);
         // This annotation repeats the whole object.
-        if (metadata["annotations"] is JsonObject annotations && annotations.Remove(SecretMasker.LastAppliedAnnotation) && annotations.Count == 0)
+        (metadata["annotations"] as JsonObject)?.Remove(SecretMasker.LastAppliedAnnotation);
+        if (metadata["annotations"] is JsonObject { Count: 0 })
             metadata.Remove("annotations");
         return copy;
     }
