@@ -11,6 +11,9 @@ internal sealed class KubernetesScenario : Scenario
     private const string RecreateDeployment = "kubectl create deployment web --image=web:3 --dry-run=client -o json | sed 's/\"app\"/\"part\"/' "
         + "| kubectl apply -f -";
 
+    // It repeats the other fields, so previews leave it out.
+    private const string LastApplied = "metadata.annotations.kubectl.kubernetes.io/last-applied-configuration";
+
     // The server and its controllers maintain these.
     private static readonly string[] IgnoredFields =
     [
@@ -48,7 +51,7 @@ internal sealed class KubernetesScenario : Scenario
             where subject != "configmaps/kube-root-ca.crt"
             from field in Flatten(item, "")
             where !IsIgnored(field.Path)
-            select $"{subject}\t{field.Path}\t{field.Value}");
+            select $"{subject}\t{(field.Path == LastApplied ? "~last-applied" : field.Path)}\t{field.Value}");
     }
 
     internal override void ReadPreview(StepClaims step, Prediction prediction)

@@ -123,8 +123,7 @@ internal sealed class ScenarioTrial(ScenarioTargets targets, int seed)
         var undone = await ReadStateAsync(_site);
 
         Checks.Add(conflicts.Count > 0 ? "undo with a conflict" : "undo");
-        var warnings = undo?.Claims.Values.SelectMany(step => step.Preview.Split('\n'))
-            .Where(line => line.StartsWith("Warning", StringComparison.Ordinal));
+        var warnings = undo?.Claims.Values.SelectMany(step => step.ListWarnings());
         Report("another writer's change survives an undo that does not warn of it",
             from property in lateWrites
             let added = Snapshot.SplitLines(written[property]).Except(Snapshot.SplitLines(after[property]), StringComparer.Ordinal)
@@ -176,8 +175,10 @@ internal sealed class ScenarioTrial(ScenarioTargets targets, int seed)
             await IgnoreFailureAsync(Scenario.RunAsync(targets, _twinSite, write));
         List<Snapshot> states = [await ReadStateAsync(_twinSite)];
         states[0].ListDifferences(_before).ShouldBeEmpty("the twin starts in another state");
-        _run.Changes.Count.ShouldBeOneOf(1, Scenario.Lines.Count);
-        foreach (var lines in Scenario.Lines.Chunk(Scenario.Lines.Count / _run.Changes.Count).Take(_steps.Count))
+        // The first step can join several lines into one transaction. Each later line is a step of its own.
+        var joinedCount = Scenario.Lines.Count - _run.Changes.Count + 1;
+        var steps = Scenario.Lines.Skip(joinedCount).Chunk(1).Prepend([.. Scenario.Lines.Take(joinedCount)]);
+        foreach (var lines in steps.Take(_steps.Count))
         {
             await IgnoreFailureAsync(Scenario.RunStepAsync(targets, _twinSite, lines));
             states.Add(await ReadStateAsync(_twinSite));

@@ -21,6 +21,15 @@ internal sealed partial record StepClaims(string Reversal, string Preview, List<
     internal bool IsUnknown(bool hasOtherWriter) =>
         Preview.Length == 0 || UnknownRegex().IsMatch(Preview) || (hasOtherWriter && Preview.Contains("stimate", StringComparison.Ordinal));
 
+    /// <summary>A warning about a Kubernetes object is returned with the line above it, which names the object.</summary>
+    internal IEnumerable<string> ListWarnings()
+    {
+        var lines = Preview.Split('\n');
+        return from pair in lines.Prepend("").Zip(lines)
+               where pair.Second.StartsWith("Warning", StringComparison.Ordinal)
+               select pair.First.Contains(" in namespace ", StringComparison.Ordinal) ? $"{pair.First}: {pair.Second}" : pair.Second;
+    }
+
     [GeneratedRegex(
         "(?<!commits and files are )not known|unknown|not previewed|not checked|not tried|no diff|may be incomplete|cannot see",
         RegexOptions.None,
