@@ -45,7 +45,8 @@ internal sealed record FailedStatement(List<QueuedChange> Pending, QueuedChange 
     /// <summary>Returns the statement that has stopped a shared connection after some of its changes were committed, or null.</summary>
     internal static async Task<string?> FindPartialAsync(ApiCommandContext call, SessionView run, List<QueuedChange> entries)
     {
-        if (!QueuedSql.ShareConnection(entries) || run.Steps is not [{ Outcome: "failed", IsUnchanged: false } failed])
+        var commands = run.Steps.Where(step => step.StepId.Length == 0).ToList();
+        if (!QueuedSql.ShareConnection(entries) || commands is not [{ Outcome: "failed", IsUnchanged: false } failed])
             return null;
 
         var sent = QueuedSql.ListSent(entries).ToList();

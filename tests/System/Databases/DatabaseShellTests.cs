@@ -62,6 +62,23 @@ public sealed class DatabaseShellTests(DatabaseInstallationFixture fixture)
         prompt.Requests.ShouldBe(1);
     }
 
+    [Fact]
+    public async Task SharedConnection_FailsWithoutACleanRollback_SaysWhereItEnded()
+    {
+        TestPrograms.Require("tmux");
+        using var database = await CreateShopAsync("mariadb");
+        await using var terminal = new TmuxTerminal { FirstPrompt = Prompt };
+        await terminal.StartAsync(fixture.Installation, "false", "shell", database.Name, "-t", database.Name);
+        const string Failing = "INSERT INTO accounts (name) VALUES ('ann'), ('ann')";
+
+        var screen = await new PromptDriver(terminal, fixture.Client).PasteAsync(
+            "CREATE TEMPORARY TABLE stage (n int) ENGINE=MEMORY;", "INSERT INTO stage VALUES (7);", "INSERT INTO audit SELECT 'first', n FROM stage;",
+            $"{Failing};", "INSERT INTO audit VALUES ('later', 1);", ":submit");
+
+        screen.ShouldContain($"connection ended at: {Failing}");
+        (await database.AdministerAsync("SELECT count(*) FROM audit")).ShouldBe("0");
+    }
+
     private async Task<DbaDatabase> CreateShopAsync(string client)
     {
         var database = new DbaDatabase(fixture, client == "psql" ? null : await fixture.GetMariaDbAsync());

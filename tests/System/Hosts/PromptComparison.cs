@@ -34,11 +34,12 @@ internal abstract class PromptComparison(RunningInstallation installation, Retry
             var driver = new PromptDriver(terminal, client);
             var error = await Record.ExceptionAsync(() => driver.WorkAsync(lines, isPasted: seed % 2 == 0));
             var actual = await ReadAndResetAsync();
-            // A shared connection cannot go on after an error. The prompt says where it ended, as if the user had left the client there.
+            // A shared connection is one transaction, and cannot go on after an error. It is as if the user had left the client there.
             if (terminal.Screen.Split("connection ended at: ") is [_, var ending])
             {
                 var last = Array.FindIndex(lines, line => line.Contains(ending.Split('\n')[0].Trim(), StringComparison.Ordinal));
-                await RunRealToolAsync(lines[..(last + 1)]);
+                var statements = lines[..(last + 1)].Where(line => line is not ("BEGIN;" or "START TRANSACTION;" or "COMMIT;"));
+                await RunRealToolAsync(["SET autocommit=0;", .. statements]);
                 expected = await ReadAndResetAsync();
             }
 
