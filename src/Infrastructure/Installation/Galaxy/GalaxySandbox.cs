@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Net.Sockets;
-using Cavra.Actors.Installation.Runtime;
 
 namespace Cavra.Actors.Installation.Galaxy;
 
@@ -13,7 +11,6 @@ internal static class GalaxySandbox
     private const string ScriptName = "install_requirements.py";
     private const string ArchiveName = "requirements.tar";
     private const string TempBytes = "1073741824";
-    private const int MaxErrorLength = 600;
     private static readonly TimeSpan InstallTimeout = TimeSpan.FromMinutes(5);
 
     private static readonly string[] SystemPaths =
@@ -96,83 +93,8 @@ internal static class GalaxySandbox
         ];
     }
 
-    /// <summary>Runs bubblewrap. Returns the last line of its error output if it fails; otherwise null.</summary>
-    private static async Task<string?> RunAsync(string[] arguments, Stream output, long maxOutputBytes, CancellationToken cancellationToken)
-    {
-        var startInfo = new ProcessStartInfo(FindProgram("bwrap", "bubblewrap"), arguments)
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        // The sandbox can read the environment of its init process, which is a copy of bubblewrap.
-        startInfo.Environment.Clear();
-        using var process = await StartOnOwnThreadAsync(startInfo);
-        try
-        {
-            process.StandardInput.Close();
-            var outputTask = CopyOutputAsync(process, output, maxOutputBytes, cancellationToken);
-            var error = new char[16 * MaxErrorLength];
-            var length = await process.StandardError.ReadBlockAsync(error, cancellationToken);
-            await Task.WhenAll(outputTask, process.StandardError.BaseStream.CopyToAsync(Stream.Null, cancellationToken));
-            await process.WaitForExitAsync(cancellationToken);
-            var lastLine = new string(error, 0, length).TrimEnd().Split('\n')[^1];
-            return process.ExitCode == 0 ? null
-                : lastLine.Length == 0 ? $"The sandbox exited with code {process.ExitCode}."
-                : new string([.. lastLine.Where(c => !char.IsControl(c)).Take(MaxErrorLength)]);
-        }
-        finally
-        {
-            if (!process.HasExited) process.Kill(entireProcessTree: true);
-        }
-    }
-
-    private static async Task CopyOutputAsync(Process process, Stream output, long maxBytes, CancellationToken cancellationToken)
-    {
-        var (buffer, total) = (new byte[64 << 10], 0L);
-        try
-        {
-            while (await process.StandardOutput.BaseStream.ReadAsync(buffer, cancellationToken) is > 0 and var count)
-            {
-                if ((total += count) > maxBytes)
-                    throw new IOException($"The playbook's roles and collections exceed {maxBytes >> 20} MiB. Remove entries from requirements.yml.");
-                await output.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
-            }
-        }
-        catch (IOException)
-        {
-            // Otherwise, the process would block on the full pipe until the timeout.
-            process.Kill(entireProcessTree: true);
-            throw;
-        }
-    }
-
-    // With --die-with-parent, the sandbox is killed when the thread that started it ends. A thread pool thread can end at any time.
-    private static Task<Process> StartOnOwnThreadAsync(ProcessStartInfo startInfo)
-    {
-        var started = new TaskCompletionSource<Process>(TaskCreationOptions.RunContinuationsAsynchronously);
-        new Thread(() =>
-        {
-            try
-            {
-                BubblewrapThread.ClearAmbientCapabilities();
-                BubblewrapThread.SelectAppArmorProfile();
-                var process = Process.Start(startInfo)!;
-                // Wait on a separate handle, because the caller disposes the one that it receives.
-                using var watched = Process.GetProcessById(process.Id);
-                started.SetResult(process);
-                watched.WaitForExit();
-            }
-            catch (Exception error)
-                when (error is System.ComponentModel.Win32Exception or ArgumentException or IOException or UnauthorizedAccessException)
-            {
-                started.SetException(new IOException($"Cannot start {startInfo.FileName}: {error.Message}", error));
-            }
-        })
-        { IsBackground = true }.Start();
-        return started.Task;
-    }
+    private static Task<string?> RunAsync(string[] arguments, Stream output, long maxOutputBytes, CancellationToken cancellationToken) =>
+        BubblewrapProcess.RunAsync(FindProgram("bwrap", "bubblewrap"), arguments, output, maxOutputBytes, cancellationToken);
 
     private static string FindProgram(string name, string package) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Where(Path.IsPathRooted).Select(directory => Path.Combine(directory, name))
