@@ -42,6 +42,7 @@ public class SeedSweepTests(ITestOutputHelper output)
     [InlineData(29013392)] // A run stores a decision after a failover has lost it from the task.
     [InlineData(29014991)] // A new request gets the ID of a task whose request was lost.
     [InlineData(29015932)] // A worker is assigned again while the run refuses its old result.
+    [InlineData(842004545)] // A retry gives a step new values, and the next step was approved together with the old ones.
     public void Seed_RareFault_HoldsInvariants(int seed) => SimulatedCluster.RunSeed(seed).Violations.ShouldBeEmpty();
 
     [Fact]

@@ -82,8 +82,7 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
         var covering = approvals.Where(e => CoversAttempt(e, key)).ToArray();
         foreach (var approval in step.Template is null || session.State!.Steps[key.Step - 1].Attempt == key.Attempt ? covering : [])
         {
-            if (approval.Digest != ApprovalGateEvaluator.ComputeApprovalDigest(
-                session.State!, approval.StepNumbers, approval.Attempts, approval.AssignedWorker))
+            if (!IsBoundToStep(session, approval, key.Step))
                 run.ReportViolation("I2", $"{approval.ApprovalId} is bound to something else than {key}");
         }
 
@@ -98,6 +97,18 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
         var token = ApprovalBinding.ComputeToken(
             session.State!.Tenant, session.Id, new(worker), key.Step, key.Attempt, digest!, step.Decision.Revision);
         if (command.ApprovalToken != token) run.ReportViolation("I2", $"{key} carries another token than its own");
+    }
+
+    /// <summary>
+    /// Returns whether the approval is bound to the step as it is now. A retry may have given the approval's other steps new values since.
+    /// Those steps are checked when they run.
+    /// </summary>
+    private static bool IsBoundToStep(SimulatedSessionRecord session, ApprovalResolved approval, int step)
+    {
+        var current = session.State!;
+        var steps = session.GetPlanAt(approval).Steps.SetItem(step - 1, current.Plan.Steps[step - 1]);
+        var approved = current with { Plan = current.Plan with { Steps = steps } };
+        return approval.Digest == ApprovalGateEvaluator.ComputeApprovalDigest(approved, approval.StepNumbers, approval.Attempts, approval.AssignedWorker);
     }
 
     /// <summary>Leaves out the approvals that a loss of commits had invalidated by the time of the dispatch.</summary>

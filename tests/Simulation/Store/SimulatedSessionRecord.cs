@@ -11,6 +11,7 @@ namespace Cavra.Actors.Simulation;
 internal sealed class SimulatedSessionRecord(SessionCommit firstCommit)
 {
     private readonly TenantId _tenant = firstCommit.Tenant;
+    private readonly Dictionary<ApprovalResolved, SessionPlan> _plansAtApproval = new(ReferenceEqualityComparer.Instance);
 
     public SessionId Id { get; } = firstCommit.Session;
 
@@ -42,6 +43,9 @@ internal sealed class SimulatedSessionRecord(SessionCommit firstCommit)
         [.. DecodedEvents.OfType<RunEnded>().Where(e => e.Outcome != StepOutcome.NotRun && !Plan.Steps[e.Step!.Value - 1].Targets.IsDefaultOrEmpty)
             .SelectMany(e => Plan.Steps[e.Step!.Value - 1].Targets).Distinct()];
 
+    /// <summary>Returns the plan, with the values that its steps had when the approval was resolved.</summary>
+    public SessionPlan GetPlanAt(ApprovalResolved approval) => _plansAtApproval[approval];
+
     public SessionHistory ToHistory() => new(_tenant, Plan, Static, [.. Events]) { RestoreId = RestoreId };
 
     public Action Capture()
@@ -61,6 +65,7 @@ internal sealed class SimulatedSessionRecord(SessionCommit firstCommit)
             State = State is null
                 ? SessionFold.CreateInitialState(Id, _tenant, Plan, (SessionCreated)sessionEvent)
                 : SessionFold.ApplyEvent(State, sessionEvent);
+            if (sessionEvent is ApprovalResolved approval) _plansAtApproval[approval] = State.Plan;
         }
     }
 }
