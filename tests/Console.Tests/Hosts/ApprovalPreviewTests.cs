@@ -89,7 +89,7 @@ public sealed class ApprovalPreviewTests(ConsoleFixture fixture)
         await plannedChanges.GetByText("+welcome").First.WaitForAsync();
         foreach (var host in new[] { "+host-1", "+host-2", "+host-3" }) (await plannedChanges.GetByText(host).CountAsync()).ShouldBe(1, host);
         (await approvalPanel.GetByText("echo welcome >/tmp/greeting").CountAsync()).ShouldBe(1);
-        await approvalPanel.GetByText("No automatic undo, can be").WaitForAsync();
+        await approvalPanel.GetByText("No automatic undo, other steps can be").WaitForAsync();
 
         await approvalPanel.GetByText("Details", new() { Exact = true }).ClickAsync();
         (await approvalPanel.GetByText("3 hosts over SSH (no sandbox)").First.InnerTextAsync()).ShouldContain("host-1 (");
