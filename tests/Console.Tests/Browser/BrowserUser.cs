@@ -39,7 +39,7 @@ internal sealed class BrowserUser : IAsyncDisposable
     /// Waits until the visible output is exactly these lines. Rows are rendered one frame after the state or window size changes.
     /// </summary>
     public Task WaitForOutputAsync(params IEnumerable<string> lines) =>
-        Assertions.Expect(OutputRows).ToHaveTextAsync(lines, new() { UseInnerText = true, Timeout = (float)WaitTimeout.TotalMilliseconds });
+        Assertions.Expect(OutputRows).ToHaveTextAsync(lines, new() { UseInnerText = true });
 
     /// <summary>Starts a session through the form and returns its ID.</summary>
     public async Task<long> StartSessionAsync(string runbook, string ticket, string profile = "dev-flex")

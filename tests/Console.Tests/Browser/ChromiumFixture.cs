@@ -14,6 +14,8 @@ public sealed class ChromiumFixture : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         TestPrerequisites.RequireNode();
+        // Assertions do not use the context's timeout. Their default of five seconds is too short for a step on a busy machine.
+        Assertions.SetDefaultExpectTimeout((float)BrowserUser.WaitTimeout.TotalMilliseconds);
         _playwright = await Playwright.CreateAsync();
         _browser = await _playwright.Chromium.LaunchAsync(new()
         {

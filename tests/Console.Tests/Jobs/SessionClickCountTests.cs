@@ -88,7 +88,7 @@ public sealed class SessionClickCountTests(ConsoleFixture fixture)
         await person.Page.GetByRole(AriaRole.Region, new() { Name = "Action required" })
             .GetByRole(AriaRole.Link, new() { Name = "INC-7005" }).ClickAsync();
         var banner = person.Page.GetByRole(AriaRole.Region, new() { Name = "Approval" });
-        await Assertions.Expect(banner.GetByRole(AriaRole.Button, new() { Name = "Approve" })).ToBeInViewportAsync(new() { Timeout = 30_000 });
+        await Assertions.Expect(banner.GetByRole(AriaRole.Button, new() { Name = "Approve" })).ToBeInViewportAsync();
         await banner.GetByLabel("Comment").FillAsync("The dump was copied.");
         await banner.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
 

@@ -28,7 +28,7 @@ public sealed class ConsoleHomeTests(ConsoleFixture fixture)
         await page.GetByRole(AriaRole.Button, new() { Name = "Pin Free space on a volume" }).ClickAsync();
 
         await page.GotoAsync("/");
-        await Assertions.Expect(page.Locator(".quick-start li").First).ToContainTextAsync("Free space on a volume", new() { Timeout = 30_000 });
+        await Assertions.Expect(page.Locator(".quick-start li").First).ToContainTextAsync("Free space on a volume");
         var pin = page.GetByRole(AriaRole.Button, new() { Name = "Pin Free space on a volume", Pressed = true });
         await pin.ClickAsync();
         await pin.WaitForAsync(new() { State = WaitForSelectorState.Detached });

@@ -142,7 +142,7 @@ public sealed class SessionListFilterTests(ConsoleFixture fixture)
         var rows = person.Page.Locator("[data-session] .row-link");
         if (tickets.Length == 0) await person.Page.GetByText("No runs match these filters").WaitForAsync();
         foreach (var ticket in tickets) await rows.GetByText(ticket, new() { Exact = true }).WaitForAsync();
-        await Assertions.Expect(rows).ToHaveCountAsync(tickets.Length, new() { Timeout = (float)BrowserUser.WaitTimeout.TotalMilliseconds });
+        await Assertions.Expect(rows).ToHaveCountAsync(tickets.Length);
         person.Page.Url.ShouldContain(expectedQuery);
     }
 }
