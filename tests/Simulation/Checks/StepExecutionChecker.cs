@@ -108,7 +108,8 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
         var current = session.State!;
         var steps = session.GetPlanAt(approval).Steps.SetItem(step - 1, current.Plan.Steps[step - 1]);
         var approved = current with { Plan = current.Plan with { Steps = steps } };
-        return approval.Digest == ApprovalGateEvaluator.ComputeApprovalDigest(approved, approval.StepNumbers, approval.Attempts, approval.AssignedWorker);
+        var digest = ApprovalGateEvaluator.ComputeApprovalDigest(approved, approval.StepNumbers, approval.Attempts, approval.AssignedWorker);
+        return approval.Digest == digest;
     }
 
     /// <summary>Leaves out the approvals that a loss of commits had invalidated by the time of the dispatch.</summary>
