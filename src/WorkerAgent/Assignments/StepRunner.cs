@@ -98,7 +98,7 @@ internal sealed partial class StepRunner(
         try
         {
             // The session expects a result for a step that it stopped, but not for an assignment that it revoked.
-            if (!await WaitForWorkerLeaseAsync(command, execution.StopSource.Token))
+            if (!await WaitUntilAllowedToStartAsync(command, execution))
                 return execution.IsRevoked ? null : StepExecutionResult.CreateNotRun(StepReason.Cancelled,
                     "the step was stopped while waiting for confirmation from the server");
             using var span = StepTracing.StartStepSpan(command, step?.SandboxProfile);
@@ -243,6 +243,18 @@ internal sealed partial class StepRunner(
     }
 
     /// <summary>
+    /// Waits for the lease before a step starts. A step on hold is stopped if the lease has lapsed, because another worker may have run it
+    /// meanwhile, in commits that the database has lost.
+    /// </summary>
+    private async Task<bool> WaitUntilAllowedToStartAsync(CommandFrame command, ActiveStepExecution execution)
+    {
+        if (await WaitForWorkerLeaseAsync(command, execution.StopSource.Token)
+            && execution.IsPauseRequested && !lease.IsHeldSince(execution.ReceivedTimestamp))
+            await execution.StopSource.CancelAsync();
+        return !execution.StopSource.IsCancellationRequested;
+    }
+
+    /// <summary>
     /// Waits until the server confirms this worker's lease. Returns false if the step was stopped or revoked in the meantime.
     /// </summary>
     private async Task<bool> WaitForWorkerLeaseAsync(CommandFrame command, CancellationToken cancellationToken)
@@ -321,7 +333,7 @@ internal sealed partial class StepRunner(
             await runner.RecordStepStartedAsync(execution.Key);
             // The worker may have been frozen since the command was validated. If the assignment was revoked meanwhile, the step is stopped
             // and the sandbox's start barrier stays closed.
-            if (!await runner.WaitForWorkerLeaseAsync(command, execution.StopSource.Token))
+            if (!await runner.WaitUntilAllowedToStartAsync(command, execution))
                 return;
             runner.ReportStepStarted(command, execution.Key);
         }

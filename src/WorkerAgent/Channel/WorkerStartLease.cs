@@ -11,6 +11,7 @@ internal sealed class WorkerStartLease(TimeProvider time)
     private readonly Lock _lock = new();
     private TimeSpan _duration = WorkerTimingSettings.Default.LeaseDuration;
     private long _renewedAt;
+    private long _heldSince;
     private bool _wasGranted;
 
     internal bool IsHeld
@@ -22,11 +23,21 @@ internal sealed class WorkerStartLease(TimeProvider time)
         }
     }
 
+    /// <summary>Returns whether the lease has been held without a gap since the timestamp.</summary>
+    internal bool IsHeldSince(long timestamp)
+    {
+        lock (_lock)
+            return IsHeld && _heldSince < timestamp;
+    }
+
     /// <summary>Renews the lease.</summary>
     /// <param name="sentAt">The timestamp taken before the heartbeat was sent.</param>
     internal void Renew(long sentAt, TimeSpan duration)
     {
         lock (_lock)
+        {
+            if (!IsHeld) _heldSince = time.GetTimestamp();
             (_renewedAt, _duration, _wasGranted) = (sentAt, duration, true);
+        }
     }
 }

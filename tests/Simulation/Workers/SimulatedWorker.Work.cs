@@ -76,7 +76,8 @@ internal sealed partial class SimulatedWorker
             && (running.StepNumber, running.Attempt, running.IsRollback) == (key.Step, key.Attempt, key.IsRollback))
         {
             held.IsHoldRequested = true;
-            held.IsStopRequested |= held.QueueNumber is not null;
+            // Without a journal entry, the command is still waiting for a slot or for the lease.
+            held.IsStopRequested |= !_journal.Attempts.ContainsKey(key);
             return;
         }
 

@@ -140,6 +140,31 @@ public sealed class ChannelLossTests : WorkerTestBase
     }
 
     [Fact]
+    public async Task Command_PutOnHoldWhileLeaseIsLapsed_NeverStarts()
+    {
+        Clock = new SteppedTimestampProvider();
+        await StartWorkerAsync();
+        var assignment = OrchestratorStandIn.CreateAssignment(1, OrchestratorStandIn.CreateStep(1, "echo run >note"));
+        await Orchestrator.AssignSessionAsync(assignment);
+        Orchestrator.MayStart = false;
+        Clock.Advance(TimeSpan.FromMinutes(1));
+        var command = OrchestratorStandIn.CreateCommand(assignment, 1);
+        await Orchestrator.SendFrameAsync(command);
+        for (var heartbeats = 0; heartbeats < 3; heartbeats++) await Orchestrator.Heartbeats.Reader.ReadAsync();
+
+        await Orchestrator.SendFrameAsync(command with { Hold = true });
+        // Frames are handled in order, so this refusal shows that the hold has arrived.
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment with { AssignmentId = new("asg-9-9") }, 1));
+        (await Orchestrator.WaitForFrameAsync<StepResultFrame>()).AssignmentId.Value.ShouldBe("asg-9-9");
+        Orchestrator.MayStart = true;
+
+        var result = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
+        result.Reason.ShouldBe(StepReason.Cancelled);
+        Orchestrator.ReceivedFrames.OfType<StepStartedFrame>().ShouldBeEmpty();
+        File.Exists(Path.Combine(GetWorkFolder(1), "note")).ShouldBeFalse();
+    }
+
+    [Fact]
     public async Task Crash_DuringStep_ReportsUnknownWithoutRerunning()
     {
         await StartWorkerAsync();
