@@ -106,6 +106,9 @@ internal sealed class AgentWorkerGrain(
 
     public Task<WorkerReply> OpenChannelAsync(string channelId, IAgentChannel channel, TransportChannel transport)
     {
+        // Its sessions would take the worker back just before it exits.
+        if (Writer.IsUnregistering)
+            return Task.FromResult(CreateReply(Refusal.Create(ApiError.Unavailable, "The worker is unregistering. Try again.")));
         var command = new WorkerCommand.OpenChannel(channelId, transport, AdvanceToCurrentTime());
         var previousChannel = _connection.Channel;
         _connection.Channel = channel;
@@ -255,9 +258,12 @@ internal sealed class AgentWorkerGrain(
     {
         if (WorkerRemovalExtensions.CurrentRequest is var (remover, reason))
             return CreateReply(await _admission.RemoveAsync(remover, reason));
+        var returnCount = _connection.ReturnCount;
         var released = await _reclaimer.ReleaseSessionsForShutdownAsync(Status);
         var actor = Writer.CreateWorkerActor(Status.Registration);
-        return CreateReply(await Writer.ExecuteCommandAsync(now => new WorkerCommand.Unregister(now, released), actor, "worker.unregister"));
+        // A session that has heard of a reconnection meanwhile takes its worker back, and may send a command. The worker asks again.
+        return CreateReply(await Writer.ExecuteCommandAsync(
+            now => new WorkerCommand.Unregister(now, _connection.ReturnCount == returnCount ? released : null), actor, "worker.unregister"));
     }
 
     public void Dispose()

@@ -16,6 +16,9 @@ internal sealed class WorkerConnection(WorkerGrainServices services, LocalWorker
 
     public IAgentChannel? Channel { get; set; }
 
+    /// <summary>How often the sessions have been told that the worker is back.</summary>
+    public int ReturnCount { get; private set; }
+
     /// <summary>Records that a new channel was accepted, and closes the one that it replaces.</summary>
     public void RecordOpened(IAgentChannel? replaced)
     {
@@ -43,6 +46,7 @@ internal sealed class WorkerConnection(WorkerGrainServices services, LocalWorker
 
     public void NotifyAllSessions(WorkerStatus status, bool lost)
     {
+        if (!lost) ReturnCount++;
         // Skip reservations that have not received a frame: their sessions do not know about them yet and would release them. Order by
         // session ID so that replays are deterministic.
         foreach (var reservation in status.Slots.Values.Where(p => p.IsUsed).OrderBy(p => p.Session.Value))

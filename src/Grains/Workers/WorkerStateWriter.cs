@@ -17,7 +17,6 @@ internal sealed class WorkerStateWriter(WorkerGrainServices services, IWorkerSto
 {
     private readonly SemaphoreSlim _writeLock = new(1, 1);
     private long _version;
-    private bool _isUnregistering;
     private bool _isSaveQueued;
     private bool _versionUnknown;
 
@@ -26,6 +25,9 @@ internal sealed class WorkerStateWriter(WorkerGrainServices services, IWorkerSto
 
     /// <summary>The last decision, retained while the outcome of its write is unknown.</summary>
     private (ImmutableArray<WorkerEvent> Events, WorkerRecord Row)? _unconfirmed;
+
+    /// <summary>Whether an unregistration is being stored.</summary>
+    public bool IsUnregistering { get; private set; }
 
     /// <summary>Returns the stored status, or null if the worker has never registered.</summary>
     public async Task<WorkerStatus?> LoadStatusAsync()
@@ -53,7 +55,7 @@ internal sealed class WorkerStateWriter(WorkerGrainServices services, IWorkerSto
             }
 
             // Refuse new reservations while the unregistration is being stored.
-            _isUnregistering = decision.Events.Any(e => e is WorkerEvent.Unregistered);
+            IsUnregistering = decision.Events.Any(e => e is WorkerEvent.Unregistered);
             var next = WorkerMachine.ApplyEvents(tracker.Status, decision.Events);
             var audit = new AuditEntry(now, actor.Subject, actor.Tenant, action, services.Id.Value, "ok", actor.Ip, null, detail);
             if (await SaveStatusAsync(next, now, audit) is { } refusal)
@@ -67,7 +69,7 @@ internal sealed class WorkerStateWriter(WorkerGrainServices services, IWorkerSto
         }
         finally
         {
-            _isUnregistering = false;
+            IsUnregistering = false;
             _writeLock.Release();
         }
     }
@@ -76,7 +78,7 @@ internal sealed class WorkerStateWriter(WorkerGrainServices services, IWorkerSto
     /// Returns the reason to refuse reservations while an unregistration or drain is being stored or is unconfirmed; otherwise null.
     /// </summary>
     public (string Rule, string Reason)? GetPendingUnavailability() =>
-        _isUnregistering ? ("offline", "the worker is unregistering") : _unconfirmed?.Row switch
+        IsUnregistering ? ("offline", "the worker is unregistering") : _unconfirmed?.Row switch
         {
             { Registered: false } => ("offline", "the worker may have unregistered; waiting for the database to confirm its state"),
             { State: WorkerState.Draining } => ("draining", "the worker may be draining; waiting for the database to confirm its state"),
