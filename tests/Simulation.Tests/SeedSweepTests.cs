@@ -43,6 +43,11 @@ public class SeedSweepTests(ITestOutputHelper output)
     [InlineData(29014991)] // A new request gets the ID of a task whose request was lost.
     [InlineData(29015932)] // A worker is assigned again while the run refuses its old result.
     [InlineData(842004545)] // A retry gives a step new values, and the next step was approved together with the old ones.
+    [InlineData(82321893)] // A frozen worker wakes with a command that another worker ran in commits that a failover has lost.
+    [InlineData(82323094)] // The same, with a step that needs no approval.
+    [InlineData(82332216)] // A conflict restarts the grace period of a dead worker.
+    [InlineData(82334668)] // A worker reconnects while it is unregistering, and its run is approved at that moment.
+    [InlineData(82339893)] // A rollback goes on to further hosts after a failover has lost its attempt.
     public void Seed_RareFault_HoldsInvariants(int seed) => SimulatedCluster.RunSeed(seed).Violations.ShouldBeEmpty();
 
     [Fact]

@@ -71,6 +71,8 @@ internal sealed class LivenessChecker(SimulationContext run, SimulatedStore stor
             && run.GroundTruth.Workers.TryGetValue(state.Placement.Worker!.Value.Value, out var worker)
             && worker.UnreachableSince is { } awaySince
             && GetLaterTime(awaySince, GetLaterTime(healthySince, GetDispatchTime(session, running))) + LossDetectionTimeout < now
+            // A new activation grants the worker the same grace period as a server start.
+            && store.GetLastConflictTime(worker.Id) + LossDetectionTimeout < now
         )
             ReportViolation("7.3", $"session {session.Id} waits for {running.Key} though {worker.Name} has been away since {(now - awaySince).TotalSeconds:0} s");
         if (now - healthySince < OverdueTimeout)

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Simulation;
 /// Checks per-host executions against the step's rollout: no host runs twice, concurrency stays within the limit, no host starts after the
 /// failure limit, and no host is rolled back twice. It is independent of how the next host is selected.
 /// </summary>
-internal sealed class RolloutChecker(SimulationContext run, SimulatedStore store)
+internal sealed class RolloutChecker(SimulationContext run, SimulatedStore store, RepeatedChangeChecker repeats)
 {
     // After lost commits, two executions can have the same key.
     private readonly Dictionary<CommandFrame, ObservedRollout> _runs = new(ReferenceEqualityComparer.Instance);
@@ -18,7 +18,10 @@ internal sealed class RolloutChecker(SimulationContext run, SimulatedStore store
         var (key, progress) = GetOrAddProgress(command);
         if (store.FindSession(command.SessionId) is not { } session) return;
         var rollout = session.Plan.Steps[command.StepNumber - 1].Rollout!;
-        var hostState = session.State!.Steps[command.StepNumber - 1].Hosts.GetValueOrDefault(host)?.State;
+        // If the database lost this command, the stored hosts describe an earlier attempt.
+        var hostState = repeats.IsLost(command.SessionId, key)
+            ? null
+            : session.State!.Steps[command.StepNumber - 1].Hosts.GetValueOrDefault(host)?.State;
         if (!progress.Started.Add(host))
             run.ReportViolation("rollout", $"{key} runs on {host} a second time");
         if (!command.IsRollback && hostState == StepState.Succeeded)

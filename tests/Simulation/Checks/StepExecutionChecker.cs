@@ -17,7 +17,7 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
     private readonly Dictionary<(long Session, int Step), RunKey> _running = [];
 
     /// <summary>The checker for the individual hosts of a step.</summary>
-    public RolloutChecker Rollouts { get; } = new(run, store);
+    public RolloutChecker Rollouts => field ??= new(run, store, _repeats);
 
     public void OnStepStarted(string worker, CommandFrame command, Func<bool> isWorkerAlive)
     {

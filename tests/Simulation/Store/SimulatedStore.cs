@@ -20,6 +20,7 @@ internal sealed class SimulatedStore(StoreFaultInjector storeFaults, CommitInvar
     private readonly SortedDictionary<string, WorkerRecord> _workers = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, Approval> _approvals = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, (AssignmentRow Row, SessionId Session, TenantId Tenant)> _assignments = new(StringComparer.Ordinal);
+    private readonly Dictionary<WorkerId, DateTimeOffset> _workerConflicts = [];
     private bool _hasLostCommits;
 
     public FeatureFlagRow? FindFlag(string name) => _flags.GetValueOrDefault(name);
@@ -31,6 +32,9 @@ internal sealed class SimulatedStore(StoreFaultInjector storeFaults, CommitInvar
     public IEnumerable<WorkerRecord> Workers => _workers.Values;
 
     public WorkerRecord? FindWorker(WorkerId id) => _workers.GetValueOrDefault(id.Value);
+
+    /// <summary>Returns when a conflict last ended an activation of the worker's grain.</summary>
+    public DateTimeOffset GetLastConflictTime(WorkerId id) => _workerConflicts.GetValueOrDefault(id);
 
     /// <summary>The checker that runs after each append with access to the whole store. Set by the cluster.</summary>
     public EventConsistencyChecker? EventChecker { get; set; }
@@ -82,14 +86,18 @@ internal sealed class SimulatedStore(StoreFaultInjector storeFaults, CommitInvar
         [.. _assignments.Values.Where(a => a.Row.WorkerId == id && a.Row.Status is not ("released" or "failed"))
             .Select(a => new OpenAssignment(a.Row.AssignmentId, a.Session, a.Tenant))]);
 
-    public ValueTask<AppendOutcome> SaveWorkerAsync(WorkerRecord record, IReadOnlyList<AuditEntry> audit) =>
-        storeFaults.ExecuteWriteAsync($"worker {record.WorkerId} v{record.Version} {record.State}", () =>
+    public async ValueTask<AppendOutcome> SaveWorkerAsync(WorkerRecord record, IReadOnlyList<AuditEntry> audit)
+    {
+        var outcome = await storeFaults.ExecuteWriteAsync($"worker {record.WorkerId} v{record.Version} {record.State}", () =>
         {
             if ((_workers.GetValueOrDefault(record.WorkerId.Value)?.Version ?? 0) != record.Version - 1) return AppendOutcome.Conflict;
             checker.CheckWorkerChange(record, audit);
             _workers[record.WorkerId.Value] = record;
             return AppendOutcome.Committed;
         });
+        if (outcome == AppendOutcome.Conflict) _workerConflicts[record.WorkerId] = storeFaults.Now;
+        return outcome;
+    }
 
     Task<IReadOnlyList<FeatureFlagRow>> IFeatureFlagStore.ListFlagsAsync() =>
         storeFaults.ExecuteReadAsync<IReadOnlyList<FeatureFlagRow>>(() => [.. _flags.Values]);
