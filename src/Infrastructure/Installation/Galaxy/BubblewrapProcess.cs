@@ -80,7 +80,9 @@ internal static class BubblewrapProcess
                 BubblewrapThread.ClearAmbientCapabilities();
                 BubblewrapThread.SelectAppArmorProfile();
                 started.SetResult(Process.Start(startInfo)!);
+#pragma warning disable VSTHRD002 // This thread exists only to outlive the process.
                 finished.Wait();
+#pragma warning restore VSTHRD002
             }
             catch (Exception error)
                 when (error is System.ComponentModel.Win32Exception or ArgumentException or IOException or UnauthorizedAccessException)
