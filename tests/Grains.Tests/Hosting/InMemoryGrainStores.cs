@@ -33,6 +33,9 @@ internal sealed class InMemoryGrainStores : IWorkerStore, IApprovalStore, IFeatu
     /// <summary>The number of upcoming writes that commit but report the store as unavailable, as if the response were lost.</summary>
     public int ResponsesToLose { get; set; }
 
+    /// <summary>Runs before a worker's row is saved. The save waits for the returned task.</summary>
+    public Func<Task> OnSavingWorker { get; set; } = () => Task.CompletedTask;
+
     public Task<WorkerRecord?> LoadWorkerAsync(WorkerId id) => Task.FromResult(RunUnderLock(() => _workers.GetValueOrDefault(id)));
 
     public Task<IReadOnlyList<WorkerRecord>> ListWorkersAsync() =>
@@ -41,8 +44,11 @@ internal sealed class InMemoryGrainStores : IWorkerStore, IApprovalStore, IFeatu
     public Task<IReadOnlyList<OpenAssignment>> ListOpenAssignmentsAsync(WorkerId id) =>
         Task.FromResult<IReadOnlyList<OpenAssignment>>([.. OpenAssignments]);
 
-    public ValueTask<AppendOutcome> SaveWorkerAsync(WorkerRecord record, IReadOnlyList<AuditEntry> audit) =>
-        WriteVersionedRowAsync(_workers, record.WorkerId, record, record.Version, static r => r.Version, audit, []);
+    public async ValueTask<AppendOutcome> SaveWorkerAsync(WorkerRecord record, IReadOnlyList<AuditEntry> audit)
+    {
+        await OnSavingWorker();
+        return await WriteVersionedRowAsync(_workers, record.WorkerId, record, record.Version, static r => r.Version, audit, []);
+    }
 
     public Task<Approval?> LoadApprovalAsync(ApprovalId id) => Task.FromResult(RunUnderLock(() => _approvals.GetValueOrDefault(id)));
 

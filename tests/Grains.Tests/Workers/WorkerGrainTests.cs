@@ -262,6 +262,29 @@ public class WorkerGrainTests
     }
 
     [Fact]
+    public async Task OpenChannel_WhileUnregistrationIsBeingStored_IsRefused()
+    {
+        await using var host = await GrainTestHost.StartAsync();
+        var worker = host.GetWorker("worker-a");
+        await worker.RegisterWorkerAsync(CreateRegistration());
+        var saving = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var mayCommit = new TaskCompletionSource();
+        host.Stores.OnSavingWorker = () =>
+        {
+            saving.TrySetResult();
+            return mayCommit.Task;
+        };
+        var unregistering = worker.UnregisterAsync();
+        await saving.Task.WaitAsync(TimeSpan.FromSeconds(30));
+
+        var reply = await worker.OpenChannelAsync("c1", host.Host.CreateObjectReference<IAgentChannel>(_channel), TransportChannel.Websocket);
+
+        mayCommit.SetResult();
+        reply.Refusal.ShouldNotBeNull().Code.ShouldBe("unavailable");
+        (await unregistering).Refusal.ShouldBeNull();
+    }
+
+    [Fact]
     public async Task Drain_StoreUnavailable_IsRefusedAndKeepsSlotsAndChannel()
     {
         await using var host = await GrainTestHost.StartAsync();

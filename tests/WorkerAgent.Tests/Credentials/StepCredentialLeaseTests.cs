@@ -126,6 +126,33 @@ public sealed partial class StepCredentialLeaseTests(RealVaultFixture vault) : W
         (await Orchestrator.WaitForFrameAsync<StepResultFrame>()).Detail!.ShouldContain("CAVRA_VAULT__ADDRESS");
     }
 
+    [Fact]
+    public async Task Step_PutOnHoldAfterWorkerLeaseLapsedDuringFetch_NeverStarts()
+    {
+        Clock = new SteppedTimestampProvider();
+        var fetched = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Orchestrator.GrantLeases = run =>
+        {
+            Orchestrator.MayStart = false;
+            Clock.Advance(TimeSpan.FromMinutes(1));
+            fetched.SetResult();
+            return GrantLocalCredential(run, "cred-a", Secret);
+        };
+        await StartWorkerAsync();
+        var (assignment, command) = await AssignAndSendFirstStepAsync(CreateStep("echo run >note", new CredentialUse("cred-a", null, 300)));
+        await fetched.Task.WaitAsync(OrchestratorStandIn.WaitTimeout);
+
+        await Orchestrator.SendFrameAsync(command with { Hold = true });
+        // Frames are handled in order, so this refusal shows that the hold has arrived.
+        await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment with { AssignmentId = new("asg-9-9") }, 1));
+        (await Orchestrator.WaitForFrameAsync<StepResultFrame>()).AssignmentId.Value.ShouldBe("asg-9-9");
+        Orchestrator.MayStart = true;
+
+        (await Orchestrator.WaitForFrameAsync<StepResultFrame>()).Reason.ShouldBe(StepReason.Cancelled);
+        Orchestrator.ReceivedFrames.OfType<StepStartedFrame>().ShouldBeEmpty();
+        File.Exists(Path.Combine(GetWorkFolder(1), "note")).ShouldBeFalse();
+    }
+
     private AssignFrame? _assignment;
 
     private static PlannedStep CreateStep(string script, params CredentialUse[] uses) =>
