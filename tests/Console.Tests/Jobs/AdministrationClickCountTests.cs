@@ -1,3 +1,4 @@
+using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using Cavra.Actors.ConsoleTests.Browser;
 using Microsoft.Playwright;
@@ -47,7 +48,9 @@ public sealed class AdministrationClickCountTests(ConsoleFixture fixture)
             steps:
               - {name: Say, command: [/bin/echo, WORD], confidence_score: 0.99}
             """;
-        await using var person = await fixture.SignInAsync("admin");
+        // Other tests can fill the first page of the shared tenant's runbook list.
+        var token = fixture.CreateTenantToken("authors", "ada", "admin");
+        await using var person = await fixture.SignInWithTokenAsync(token);
         person.IsExpectedError = error => error.Contains("/api/v1/runbooks/rb-", StringComparison.Ordinal);
         var clicks = await ClickCounter.StartAtHomePageAsync(person);
 
@@ -58,7 +61,8 @@ public sealed class AdministrationClickCountTests(ConsoleFixture fixture)
         await person.Page.GetByRole(AriaRole.Heading, new() { Name = "Written in the console" }).WaitForAsync();
         (await clicks.GetCountAsync()).ShouldBe(3);
 
-        using var admin = fixture.Installation.CreateClient("admin");
+        using var admin = new HttpClient { BaseAddress = fixture.Address };
+        admin.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
         await ConsoleTestRunbooks.SaveRunbookAsync(admin, "rb-written", Yaml.Replace("WORD", "second", StringComparison.Ordinal));
         clicks = await ClickCounter.StartAtHomePageAsync(person);
         await clicks.ClickLinkAsync("Runbooks");

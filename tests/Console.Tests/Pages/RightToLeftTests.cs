@@ -51,8 +51,8 @@ public sealed class RightToLeftTests(ConsoleFixture fixture)
         foreach (var address in new[]
         {
             "/", "/executions?show=all", $"/executions/{run}?step=1", $"/executions/{run}?tab=timeline", $"/executions/{run}?tab=plan", "/approvals",
-            "/runbooks", "/runbooks/rb-rtl", "/runbooks/rb-rtl?tab=versions", "/hosts", "/hosts/rtl-1", "/schedules", "/schedules?name=rtl",
-            "/accounts", "/accounts?name=rtl", "/audit", "/audit?tab=report&show=all",
+            "/runbooks?text=rb-rtl", "/runbooks/rb-rtl", "/runbooks/rb-rtl?tab=versions", "/hosts", "/hosts/rtl-1",
+            "/schedules", "/schedules?name=rtl", "/accounts", "/accounts?name=rtl", "/audit", "/audit?tab=report&show=all",
         })
         {
             await person.NavigateAsync(address);
