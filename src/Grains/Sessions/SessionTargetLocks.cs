@@ -161,14 +161,14 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
 
         if (SessionTargetRules.CanReleaseUnusedLocks(session))
         {
-            // Waiting sessions need no notification: the lock grain rechecks them every few seconds.
-            _releaseDue = !await context.TryApplyEffectAsync(() => ReleaseUnusedLocksAsync(session));
+            // An orphan's targets are released later. Waiting sessions need no notification: the lock grain rechecks them every few seconds.
+            var isPartial = HasOrphanTargets(session);
+            _releaseDue = !await context.TryApplyEffectAsync(() => ReleaseUnusedLocksAsync(session)) || isPartial;
             return;
         }
 
-        // Keep the targets locked while an orphaned attempt may still act. Waiting sessions retry until it has ended. Before the session's
-        // end, such an attempt's targets count as acted on.
-        if (!SessionTargetRules.CanReleaseAllLocks(session) || (session.Ended && await HasActiveOrphanAsync(session))
+        // Keep the targets locked while an orphaned attempt may still act. Waiting sessions retry until it has ended.
+        if (!SessionTargetRules.CanReleaseAllLocks(session) || await HasActiveOrphanAsync(session)
             || await context.TryApplyEffectAsync(() => ReleaseAllLocksAsync(session)))
             _releaseDue = false;
     }
@@ -187,7 +187,10 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     }
 
     private Task ReleaseUnusedLocksAsync(Session session) =>
-        targets.ReleaseLocksAsync(session.Tenant, session.Id, session.LastSeq, [.. session.ActedOn]);
+        targets.ReleaseLocksAsync(
+            session.Tenant, session.Id, session.LastSeq, [.. session.ActedOn, .. SessionTargetRules.GetOrphanTargets(session, context.UtcNow)]);
+
+    private bool HasOrphanTargets(Session session) => SessionTargetRules.GetOrphanTargets(session, context.UtcNow).Any();
 
     private async Task ReleaseAllLocksAsync(Session session)
     {
@@ -238,12 +241,13 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     {
         if (session is null)
             return false;
-        if (!session.Ended) return _isAcquiring || !SessionTargetRules.CanReleaseAllLocks(session);
+        if (!session.Ended && (_isAcquiring || !SessionTargetRules.CanReleaseAllLocks(session))) return true;
         return await HasActiveOrphanAsync(session);
     }
 
     private async ValueTask<bool> HasActiveOrphanAsync(Session session)
     {
+        if (!session.Ended) return HasOrphanTargets(session);
         foreach (var orphan in session.Orphans)
             if (!await HasOrphanEndedAsync(session, orphan)) return true;
         return false;

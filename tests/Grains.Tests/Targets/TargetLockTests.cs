@@ -64,6 +64,66 @@ public class TargetLockTests
         ShouldNotOverlap(c);
     });
 
+    /// <summary>Found by the simulator (seed 82603984): the request for approval released the lock while the first preview still ran.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void TargetLock_PreviewOnUnreachableWorker_IsHeldDuringApproval(bool hasChangedOtherTarget) => VirtualCluster.RunScenario(async c =>
+    {
+        var workerA = await c.ConnectWorkerAsync();
+        workerA.Script = command => new(command.StepNumber == 2 ? 250 : 0.1);
+        var firstStep = Step(1, s => s with { Targets = hasChangedOtherTarget ? ["host:db-2"] : [] });
+        var previewStep = Step(2, s => s with { StepId = "preview_1", Targets = ["host:db-1"], TimeoutSeconds = 300 });
+        var changeStep = Step(3, s => s with { Targets = ["host:db-1"], Preview = new(s.Command, [], "steps.preview_1.effect") });
+        await c.StartSessionAsync(Plan(firstStep, previewStep, changeStep).WithGatesAt(3), 1);
+        await c.AdvanceTimeAsync(2);
+        workerA.IsSilent = true;
+        await c.WaitForStateAsync(1, SessionState.Paused);
+        var workerB = await c.ConnectWorkerAsync("worker-b");
+        (await c.SendDirectiveAsync(DirectiveKind.Retry)).Refusal.ShouldBeNull();
+        await c.WaitForStateAsync(1, SessionState.WaitingForApproval);
+
+        await c.StartSessionAsync(CreatePlanWithTargets("host:db-1"), 2);
+        await c.AdvanceTimeAsync(60);
+
+        workerA.StepExecutions[^1].To.ShouldBeNull();
+        workerB.StepExecutions.ShouldNotContain(execution => execution.Session.Value == 2);
+        await c.WaitForStateAsync(2, SessionState.Completed);
+        workerB.StepExecutions[^1].From.ShouldBeGreaterThan(workerA.StepExecutions[^1].From.AddSeconds(300));
+        (await c.GetViewAsync(1)).State.ShouldBe(SessionState.WaitingForApproval);
+    });
+
+    [Fact]
+    public void TargetLock_PreviewOnUnreachableWorker_IsHeldWhileWaitingForWindow() => VirtualCluster.RunScenario(async c =>
+    {
+        var workerA = await c.ConnectWorkerAsync();
+        workerA.Script = _ => new(250);
+        var previewStep = Step(1, s => s with { StepId = "preview_1", Targets = ["host:db-1"], TimeoutSeconds = 300, IsDryRun = true });
+        var changeStep = Step(2, s => s with { Targets = ["host:db-1"], Preview = new(s.Command, [], "steps.preview_1.effect") });
+        var startAt = c.Time.GetUtcNow().AddHours(1);
+        await c.ExecuteCommandAsync(new CreateSession
+        {
+            Actor = Operator,
+            TicketId = "INC-1",
+            Plan = Plan(previewStep, changeStep).WithGatesAt(2),
+            Origin = new(SessionSource.Person, Operator.Subject) { Window = new(startAt, startAt.AddHours(1)) },
+        });
+        await c.AdvanceTimeAsync(2);
+        workerA.IsSilent = true;
+        await c.WaitForStateAsync(1, SessionState.Paused);
+        var workerB = await c.ConnectWorkerAsync("worker-b");
+        (await c.SendDirectiveAsync(DirectiveKind.Retry)).Refusal.ShouldBeNull();
+        await c.WaitForStateAsync(1, SessionState.WaitingForApproval);
+        (await c.VoteOnStepAsync(2)).Refusal.ShouldBeNull();
+        await c.WaitForStateAsync(1, SessionState.Queued);
+
+        await c.StartSessionAsync(CreatePlanWithTargets("host:db-1"), 2);
+        await c.WaitForStateAsync(2, SessionState.Completed);
+
+        workerB.StepExecutions[^1].From.ShouldBeGreaterThan(workerA.StepExecutions[0].From.AddSeconds(300));
+        (await c.GetViewAsync(1)).State.ShouldBe(SessionState.Queued);
+    });
+
     [Fact]
     public void TargetLock_MoreWaitersThanSlots_ServesAllWithEarliestFirst() => VirtualCluster.RunScenario(async c =>
     {

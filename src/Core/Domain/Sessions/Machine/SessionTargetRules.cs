@@ -61,6 +61,16 @@ internal static class SessionTargetRules
             .SelectMany(s => NamespaceLockRules.GetLocks(session, s)));
     }
 
+    /// <summary>
+    /// Returns the targets that stay locked only because an orphaned execution, such as a preview on a lost worker, may still use them.
+    /// </summary>
+    public static IEnumerable<string> GetOrphanTargets(Session session, DateTimeOffset now) => session.Orphans
+        .Where(orphan => orphan.Until > now)
+        .Select(orphan => session.Plan.Steps[orphan.Key.Step - 1])
+        .Where(step => !step.Locks.IsDefaultOrEmpty)
+        .SelectMany(step => NamespaceLockRules.GetLocks(session, step))
+        .Except(session.ActedOn.Union(session.YieldedTargets), StringComparer.Ordinal);
+
     private static bool IsWaitingForPerson(Session session) =>
         session.State == SessionState.Paused || session is { State: SessionState.WaitingForApproval, HoldsTargets: false };
 
