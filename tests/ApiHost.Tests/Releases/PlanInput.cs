@@ -59,6 +59,7 @@ internal sealed record PlanInput(string Preset, string Caller, string Target, st
     {
         ["cluster", var name] => new(text) { Cluster = name },
         ["database", var name] => new(text) { Database = name },
+        ["cloud", var name] => new(text) { Target = $"cloud/{name}" },
         [_, var hosts] when Caller == "prompt" => new(text)
         {
             Hosts = [hosts],

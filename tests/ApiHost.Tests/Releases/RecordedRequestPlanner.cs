@@ -21,6 +21,10 @@ internal sealed class RecordedRequestPlanner(TestApiServer host)
           root_logins: privileged
           read_grant_scope: ticket
           source_and_socat: one_approval
+          runbook_failures: as_written
+          pod_reads: grant
+          replica_deletions: one_approval
+          ended_pod_deletions: one_approval
 
         """;
 
@@ -73,6 +77,7 @@ internal sealed class RecordedRequestPlanner(TestApiServer host)
             read_credential = "cred-read",
             write_credential = "cred-write",
         });
+        await PutAsync("clouds/aws", new { environment = "prod", provider = "aws", read_credential = "cred-read", write_credential = "cred-write" });
         await tenant.Approver.GetAsync("/api/v1/me");
         await tenant.Approver2.GetAsync("/api/v1/me");
         if (preset == "team")
