@@ -43,8 +43,11 @@ public static class FormatLevel
     /// <summary>Plans and results say what is unknown, and carry what a whole undo of a checkout and a secret parameter need.</summary>
     public const int Twelfth = 12;
 
+    /// <summary>Plans and events say which output is private, and runs can have secret inputs.</summary>
+    public const int Thirteenth = 13;
+
     /// <summary>The newest level that this release supports.</summary>
-    public const int Newest = Twelfth;
+    public const int Newest = Thirteenth;
 
     /// <summary>The label in which a worker reports its newest level. A label is used because every release accepts labels.</summary>
     public const string Label = "format";
