@@ -31,6 +31,7 @@ public sealed class EvidenceReportBuilder(
     IEvidenceSigner signer,
     ServiceAccountAuthorizer accounts,
     RunAuthorizer access,
+    RunPrivacy privacy,
     UndoHistoryReader undos,
     IBreakGlassReader breakGlasses,
     IProposalStore<PolicyProposal> policies)
@@ -75,12 +76,13 @@ public sealed class EvidenceReportBuilder(
         }
 
         if (await CountHiddenAsync(actor, filter, cancellationToken) == 0) return null;
-        return Refusal.Create(ApiError.AccessDenied, "Only an auditor can export this, because it includes other teams' runs or private reads. Export your runs one by one.");
+        return Refusal.Create(ApiError.AccessDenied, "Only an auditor can export this, because it includes other teams' runs or private output. Export your runs one by one.");
     }
 
     /// <summary>Counts the matching runs that an archive for the actor would lack.</summary>
-    public Task<int> CountHiddenAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken) =>
-        access.CountHiddenAsync(actor, sessions, filter, cancellationToken);
+    public async Task<int> CountHiddenAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken) =>
+        await access.CountHiddenAsync(actor, sessions, filter, cancellationToken)
+        + await access.CountWithheldAsync(actor, sessions, filter, cancellationToken);
 
     /// <summary>Returns the number of matching runs, or null if there are too many to count.</summary>
     public async Task<int?> CountSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken) =>
@@ -126,6 +128,8 @@ public sealed class EvidenceReportBuilder(
         do
         {
             var page = await evidence.ListSizedSessionsAsync(tenant, filter, cancellationToken);
+            var withheld = await privacy.FindWithheldAsync(author.Actor, page.Items.Select(run => run.Session.SessionId), cancellationToken);
+            page = page with { Items = page.Items.RemoveAll(run => withheld.Contains(run.Session.SessionId)) };
             var emergencies = await breakGlasses.FindByIdsAsync(
                 tenant, [.. page.Items.Select(r => ApprovalAuthorityFormatter.CreateEmergencyChangeId(r.Session.SessionId))], cancellationToken);
             var marked = await undos.MarkUndoneAsync([.. page.Items.Select(run => run.Session)], cancellationToken);

@@ -38,9 +38,10 @@ internal sealed class TimelineOutputReader(ISessionReader sessions)
         return entry;
     }
 
-    /// <summary>Not every policy makes such reads private, but their output is no text for a postmortem.</summary>
+    /// <summary>The output of such reads is no text for a postmortem, also where it is not private.</summary>
     private static bool MayBeSensitive(SessionView run) =>
-        run.Grant is not null
+        run.Steps.Any(step => step.HasPrivateOutput)
+        || run.Grant is not null
         || run.BreakGlass is not null
         || run.Approvals.Any(approval => !approval.Votes.IsEmpty)
         || RunDescriber.ListBecomeUsers(run).Count > 0

@@ -116,7 +116,7 @@ public sealed class ApprovalConfirmationHandler(
 
     private async Task<ApprovalItem?> FindOpenAsync(Confirmation confirmation, CancellationToken cancellationToken)
     {
-        var filter = new ApprovalFilter(Session: FindRun(confirmation));
+        var filter = new ApprovalFilter(Session: FindRun(confirmation)) { IncludesPrivateOutput = true };
         var page = await approvals.ListInboxAsync(confirmation.Tenant, filter, MaxOpenApprovals, null, cancellationToken);
         return page.Items.FirstOrDefault(item => item.Digest == confirmation.Digest);
     }

@@ -14,19 +14,19 @@ namespace Cavra.Actors.Application.Teams;
 /// <summary>Applies the access list to stored runs and investigations, using the current entries and labels.</summary>
 public sealed class RunAuthorizer(AccessMapProvider maps, IAccessStore store, RunPrivacy privacy, TimeProvider time)
 {
+    private const int PageSize = 200;
+
     private readonly ConcurrentDictionary<TenantId, ScopeIndex> _indexes = new();
 
     /// <summary>Returns whether the access list can hide anything from the actor.</summary>
     public bool IsLimited(Actor actor) => maps.HasEntries(actor.Tenant) && !actor.HasRole(Roles.Auditor);
 
     /// <summary>Returns whether any run can be hidden from the actor, by the access list or because it is private.</summary>
-    public async ValueTask<bool> CanHideRunsAsync(Actor actor, CancellationToken cancellationToken) =>
-        IsLimited(actor) || (!actor.HasRole(Roles.Auditor) && await privacy.IsInUseAsync(actor.Tenant, cancellationToken));
+    public static bool CanHideRuns(Actor actor) => !actor.HasRole(Roles.Auditor);
 
     /// <summary>Loads the scopes of some runs, to decide on actions on them.</summary>
     public async ValueTask<RunPermissions> LoadAsync(TenantId tenant, IEnumerable<SessionId> runs, CancellationToken cancellationToken)
     {
-        if (!maps.HasEntries(tenant) && !await privacy.IsInUseAsync(tenant, cancellationToken)) return RunPermissions.Open;
         var scopes = await store.GetScopesAsync(tenant, runs, cancellationToken);
         return new(await maps.GetMapForAsync(tenant, scopes.Values), scopes);
     }
@@ -43,7 +43,7 @@ public sealed class RunAuthorizer(AccessMapProvider maps, IAccessStore store, Ru
     public async ValueTask<ImmutableArray<T>> FilterAsync<T>(
         Actor actor, ImmutableArray<T> items, Func<T, SessionId?> getRun, CancellationToken cancellationToken)
     {
-        if (items.IsEmpty || !await CanHideRunsAsync(actor, cancellationToken)) return items;
+        if (items.IsEmpty || !CanHideRuns(actor)) return items;
         var permissions = await LoadAsync(actor.Tenant, items.Select(getRun).OfType<SessionId>(), cancellationToken);
         var filter = await privacy.CreateFilterAsync(actor, cancellationToken);
         return items.RemoveAll(item => getRun(item) is { } run && !(permissions.CanView(actor, run) && permissions.Matches(run, filter)));
@@ -66,9 +66,9 @@ public sealed class RunAuthorizer(AccessMapProvider maps, IAccessStore store, Ru
     /// <summary>Returns the value of <see cref="SessionFilter.VisibleScopes"/> for the actor.</summary>
     public async ValueTask<IReadOnlyList<long>?> ListVisibleScopesAsync(Actor actor, CancellationToken cancellationToken)
     {
-        if (!await CanHideRunsAsync(actor, cancellationToken)) return null;
+        if (!CanHideRuns(actor)) return null;
         var filter = await privacy.CreateFilterAsync(actor, cancellationToken);
-        return await _indexes.GetOrAdd(actor.Tenant, tenant => new(tenant, store, maps, time)).ListVisibleAsync(actor, filter, cancellationToken);
+        return await GetIndex(actor).ListVisibleAsync(actor, filter, cancellationToken);
     }
 
     public async ValueTask<SessionFilter> RestrictAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken) =>
@@ -77,10 +77,29 @@ public sealed class RunAuthorizer(AccessMapProvider maps, IAccessStore store, Ru
     /// <summary>Counts the matching runs that the actor may not see.</summary>
     public async Task<int> CountHiddenAsync(Actor actor, ISessionReader sessions, SessionFilter filter, CancellationToken cancellationToken)
     {
-        if (!await CanHideRunsAsync(actor, cancellationToken)) return 0;
+        if (!CanHideRuns(actor)) return 0;
         var all = await sessions.CountByStateAsync(actor.Tenant, filter, cancellationToken);
         var visible = await sessions.CountByStateAsync(actor.Tenant, await RestrictAsync(actor, filter, cancellationToken), cancellationToken);
         return Math.Max(0, all.Items.Sum(state => state.Count) - visible.Items.Sum(state => state.Count));
+    }
+
+    /// <summary>Counts the matching runs that the actor may see, but not with all of their output.</summary>
+    public async Task<int> CountWithheldAsync(Actor actor, ISessionReader sessions, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        if (!CanHideRuns(actor)) return 0;
+        var isVisible = await privacy.CreateFilterAsync(actor, cancellationToken);
+        var scopes = await GetIndex(actor)
+            .ListVisibleAsync(actor, (map, scope) => scope.HasPrivateOutput && isVisible(map, scope), cancellationToken);
+        filter = filter with { VisibleScopes = scopes, IncludeSteps = false, Limit = PageSize };
+        var count = 0;
+        do
+        {
+            var page = await sessions.ListSessionsAsync(actor.Tenant, filter, cancellationToken);
+            count += (await privacy.FindWithheldAsync(actor, page.Items.Select(run => run.SessionId), cancellationToken)).Count;
+            filter = filter with { Cursor = page.NextCursor };
+        }
+        while (filter.Cursor is not null);
+        return count;
     }
 
     /// <summary>
@@ -108,4 +127,6 @@ public sealed class RunAuthorizer(AccessMapProvider maps, IAccessStore store, Ru
     /// <summary>Returns a refusal if the investigation belongs to another team.</summary>
     public async ValueTask<Refusal?> RefuseIfForeignAsync(Actor actor, Investigation investigation, CancellationToken cancellationToken) =>
         (await FindForeignAsync(actor, [investigation], cancellationToken)).Values.FirstOrDefault();
+
+    private ScopeIndex GetIndex(Actor actor) => _indexes.GetOrAdd(actor.Tenant, tenant => new(tenant, store, maps, time));
 }

@@ -10,8 +10,6 @@ namespace Cavra.Actors.Application.Teams;
 /// <summary>Decides who may act on some stored runs.</summary>
 public sealed class RunPermissions(AccessMap map, IReadOnlyDictionary<SessionId, AccessScope> scopes)
 {
-    internal static RunPermissions Open { get; } = new(AccessMap.Open, ImmutableDictionary<SessionId, AccessScope>.Empty);
-
     /// <summary>The refusal for a run that does not exist or is hidden.</summary>
     public static Refusal NotFound { get; } = Refusal.Create(ApiError.NotFound, "The run was not found.");
 

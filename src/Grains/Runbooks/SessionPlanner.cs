@@ -296,7 +296,7 @@ internal sealed partial class SessionPlanner(
             FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
         };
 
-    /// <summary>Offers a grant for privileged reads, and adds the numbered steps that the caller's release expects.</summary>
+    /// <summary>Hides privileged reads and offers a grant for them, and adds the numbered steps that the caller's release expects.</summary>
     private async Task<CompiledPlan> CompleteCommandAsync(CompileRequest compileRequest, CompiledPlan compiled, PlanRequest request)
     {
         compiled = await OfferReadGrantAsync(compileRequest, compiled, request);
@@ -311,24 +311,18 @@ internal sealed partial class SessionPlanner(
 
     private async Task<CompiledPlan> OfferReadGrantAsync(CompileRequest compileRequest, CompiledPlan compiled, PlanRequest request)
     {
-        if (compiled.Plan is { } typed && typed.Steps.Any(step => step.Target is not null))
-        {
-            var hidden = await threads.RunAsync(tenant, () => PrivacyPlanner.HideTargetReads(compileRequest, typed, request.Actor));
-            return compiled with { Plan = hidden };
-        }
-
-        if (request.Emergency is not null || compiled.Plan is not { } plan || !CanHavePrivateReads(compileRequest.Policy))
+        if (request.Emergency is not null || compiled.Plan is not { } typed)
             return compiled;
-        plan = await threads.RunAsync(tenant, () => new ReadGrantPlanner(compileRequest).Apply(plan, request.Actor, request.TicketId));
+        var plan = await threads.RunAsync(tenant, () =>
+        {
+            var hidden = PrivacyPlanner.HideTypedReads(compileRequest, typed, request.Actor);
+            return new ReadGrantPlanner(compileRequest).Apply(hidden, request.Actor, request.TicketId);
+        });
         if (plan.GrantScope is not { Ticket.Command: null })
             return compiled with { Plan = plan };
         var named = await grants.ListTicketHostsAsync(request.Actor, request.TicketId, TicketGrantPlanner.MaxAddedHosts, CancellationToken.None);
         return compiled with { Plan = await threads.RunAsync(tenant, () => TicketGrantPlanner.AddTargets(compileRequest, plan, named)) };
     }
-
-    private bool CanHavePrivateReads(PolicyData data) => format.Supports(FormatFeature.ReadInspections)
-        ? data.Settings.ShouldAutoApproveReads
-        : data.Settings.ShouldOfferReadGrants && format.Supports(FormatFeature.ReadGrants);
 
     private Task<CompiledPlan> RunCompilerAsync(CompileRequest request) => threads.RunAsync(tenant, () => PlanCompiler.Compile(request));
 

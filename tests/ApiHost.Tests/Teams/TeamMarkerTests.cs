@@ -5,7 +5,6 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Tests.Approvals;
 using Cavra.Actors.ApiHost.Tests.Identity;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Application.Teams;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using ModelContextProtocol.Client;
@@ -91,8 +90,6 @@ public sealed class TeamMarkerTests(ApiFixture fixture)
         (await socket.ReadNextEventAsync()).ShouldBeNull();
         foreach (var reader in new[] { site.Teams.Member, site.Teams.Outsider, tenant.CreateClient("aud", "auditor") })
             (await reader.GetAsync($"/api/v1/executions/{run}/events")).Text.ShouldContain(MarkedTeam.RunMarker);
-        var afterRestart = ActivatorUtilities.CreateInstance<RunPrivacy>(fixture.Host.Api.Services);
-        (await afterRestart.IsInUseAsync(new(tenant.Name), CancellationToken.None)).ShouldBeTrue();
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Presets;
 using Cavra.Actors.Runbooks;
@@ -124,7 +125,8 @@ public sealed class TypedKubePlanTests
     private static SessionPlan Plan(string text, string policy = Written)
     {
         var request = CreateRequest(text, policy);
-        return new ReadGrantPlanner(request).Apply(PlanCompiler.Compile(request).Plan!, new Actor { Subject = "ada", Tenant = new("demo") });
+        var requester = new Actor { Subject = "ada", Tenant = new("demo") };
+        return new ReadGrantPlanner(request).Apply(PrivacyPlanner.HideTypedReads(request, PlanCompiler.Compile(request).Plan!, requester), requester);
     }
 
     private static CompileRequest CreateRequest(string text, string policy) =>

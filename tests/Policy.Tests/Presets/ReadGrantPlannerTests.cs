@@ -1,6 +1,7 @@
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Sessions;
@@ -118,6 +119,7 @@ public sealed class ReadGrantPlannerTests
             Runbook = AdHocRunbookBuilder.BuildRunbook(new AdHocCommand(text) { Hosts = ["web-1"], Become = become }, out _)!,
             Policy = TeamPlanFixture.LoadPolicy(policy),
         };
-        return new ReadGrantPlanner(request).Apply(PlanCompiler.Compile(request).Plan!, actor ?? Ada);
+        var requester = actor ?? Ada;
+        return new ReadGrantPlanner(request).Apply(PrivacyPlanner.HideTypedReads(request, PlanCompiler.Compile(request).Plan!, requester), requester);
     }
 }

@@ -32,6 +32,8 @@ public sealed partial class PlantedSecretFixture : IAsyncLifetime
         psql -h /tmp postgres -c "create table people as values (1, 'walrus-ann'), (2, 'walrus-bob')"
         """;
 
+    private string? _policy;
+
     internal static string? SkipReason { get; } = new SshHostsFactAttribute().Skip;
 
     internal SshHostFixture Hosts { get; private set; } = null!;
@@ -67,8 +69,7 @@ public sealed partial class PlantedSecretFixture : IAsyncLifetime
         }
 
         Installation = await RunningInstallation.StartAsync(workerCount: 1, settings, "--policy", "team");
-        var proposal = await SendAsync("admin", "POST policy/proposals", new { data = WrittenPresetSettings.TeamPolicyText, reason = "test" });
-        await SendAsync("admin2", $"POST policy/proposals/{proposal["proposal_id"]}/accept", new { });
+        await AcceptPolicyAsync(null);
         await SendAsync("admin", "PUT notification-channels/slack", Slack.CreateChannelRequest(SlackSetup.Channel));
         var address = Hosts["web-1"].Address;
         string[] add = ["host", "add", "--user", "deploy", "--yes", "--key-file", Hosts.KeyFile];
@@ -83,6 +84,16 @@ public sealed partial class PlantedSecretFixture : IAsyncLifetime
         await (Receiver?.DisposeAsync() ?? default);
         await (Slack?.DisposeAsync() ?? default);
         await (Hosts?.DisposeAsync() ?? default);
+    }
+
+    /// <param name="text">Null stands for the policy that the tests start with.</param>
+    internal async Task AcceptPolicyAsync(string? text)
+    {
+        text ??= WrittenPresetSettings.TeamPolicyText;
+        if (text == _policy) return;
+        var proposal = await SendAsync("admin", "POST policy/proposals", new { data = text, reason = "test" });
+        await SendAsync("admin2", $"POST policy/proposals/{proposal["proposal_id"]}/accept", new { });
+        _policy = text;
     }
 
     internal Task<JsonNode> SendAsync(string user, string route, object body) =>

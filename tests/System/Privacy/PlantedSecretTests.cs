@@ -55,17 +55,15 @@ public sealed partial class PlantedSecretTests : IClassFixture<PlantedSecretFixt
     }
 
     [Fact]
-    public async Task Queue_PrivateReadsBehindAChange_HaveTheirOutputWithheld()
+    public async Task Queue_PrivateReadsBehindAChange_AreShownOnlyToTheRequester()
     {
-        await _site.Hosts.RunCommandAsync("web-1", "echo narwhal-log | sudo tee /var/log/shop; echo narwhal-note >/srv/shop/note");
-        string[] reads = ["sudo cat licence", "grep RELAY .env | cut -d= -f2", Query, "sudo tail /var/log/shop", "cat note"];
+        await _site.Hosts.RunCommandAsync("web-1", "echo narwhal-note >/srv/shop/note");
+        string[] reads = ["sudo cat licence", "grep RELAY .env | cut -d= -f2", Query, "cat note"];
 
         var screen = await TypeAsync($"cd /srv/shop\ntouch a\n{string.Join('\n', reads)}\n:submit\n", "shell", "web-1");
 
-        var seen = await AssertUnseenAsync();
-        seen.ShouldContain("narwhal-log");
-        seen.ShouldContain("narwhal-note");
-        screen.Split('\n').Count(line => line.Contains("withheld", StringComparison.Ordinal)).ShouldBe(3);
+        (await AssertUnseenAsync(searchesEvidence: false)).ShouldContain("narwhal-note");
+        screen.ShouldMention($"{Word}-licence ... {Word}-mail ... {Word}-ann");
     }
 
     [Fact]
@@ -209,8 +207,10 @@ public sealed partial class PlantedSecretTests : IClassFixture<PlantedSecretFixt
         return commands[0];
     }
 
-    /// <summary>Runs the CLI, and approves each request once its channels have heard of it.</summary>
-    private async Task<string> TypeAsync(string input, params string[] arguments)
+    // Only `cavra do` fails if its redirected output is masked.
+    private Task<string> TypeAsync(string input, params string[] arguments) => TypeAsync(arguments[0] == "do" ? 1 : 0, input, arguments);
+
+    private async Task<string> TypeAsync(int exitCode, string input, params string[] arguments)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         var root = _site.Installation.Data.Root;
@@ -228,6 +228,15 @@ public sealed partial class PlantedSecretTests : IClassFixture<PlantedSecretFixt
             CurrentDirectory = root,
         };
         var cli = CliApplication.RunAsync(arguments[0] == "run" ? arguments : [arguments[0], "--ticket", _ticket, .. arguments[1..]], context);
+        await ApproveUntilAsync(cli);
+        TestContext.Current.TestOutputHelper!.WriteLine(output.ToString());
+        (await cli).ShouldBe(exitCode);
+        return output.ToString();
+    }
+
+    /// <summary>Approves each request once its channels have heard of it.</summary>
+    private async Task ApproveUntilAsync(Task work)
+    {
         await Poller.UntilAsync(async () =>
         {
             foreach (var request in await ListAsync("approvals"))
@@ -240,11 +249,9 @@ public sealed partial class PlantedSecretTests : IClassFixture<PlantedSecretFixt
                 _votes++;
             }
 
-            return cli.IsCompleted;
+            return work.IsCompleted;
         });
-        TestContext.Current.TestOutputHelper!.WriteLine(output.ToString());
-        (await cli).ShouldBe(arguments[0] == "do" ? 1 : 0, "only `cavra do` fails if its redirected output is masked");
-        return output.ToString();
+        await work;
 
         static bool IsSameRequest(JsonNode one, JsonNode other) => $"{one["approval_id"]}{one["votes"]}" == $"{other["approval_id"]}{other["votes"]}";
     }
@@ -258,8 +265,9 @@ public sealed partial class PlantedSecretTests : IClassFixture<PlantedSecretFixt
         _votes.ShouldBe(votes);
     }
 
-    /// <summary>Returns everything that the viewer has received.</summary>
-    private async Task<string> AssertUnseenAsync()
+    /// <summary>Returns everything that the viewer has received, and the evidence of the runs that the viewer can see.</summary>
+    /// <param name="searchesEvidence">False if a step has printed the word, which auditors may read.</param>
+    private async Task<string> AssertUnseenAsync(bool searchesEvidence = true)
     {
         List<string> paths = [$"executions?ticket_id={_ticket}", "approvals?state=all", "hosts/web-1/history"];
         string[] investigationParts = ["", "/notebook", "/draft", "/findings"];
@@ -276,21 +284,23 @@ public sealed partial class PlantedSecretTests : IClassFixture<PlantedSecretFixt
             seen.Append(text);
         }
 
-        foreach (var run in await ListAsync(paths[0], "viewer"))
-            await SearchEvidenceAsync($"executions/{run["session_id"]}/evidence");
+        foreach (var run in searchesEvidence ? await ListAsync(paths[0], "viewer") : [])
+            await SearchEvidenceAsync($"executions/{run["session_id"]}/evidence", seen);
         AssertHasNoWord("channels", await ReadChannelsAsync());
         AssertHasNoWord("deliveries", await GetAsync("admin", "notifications"));
         return seen.ToString();
     }
 
-    private async Task SearchEvidenceAsync(string path)
+    private async Task SearchEvidenceAsync(string path, StringBuilder seen)
     {
         using var auditor = _site.Installation.CreateClient("auditor");
         await using var bundle = new ZipArchive(await auditor.GetStreamAsync($"/api/v1/{path}"));
         foreach (var entry in bundle.Entries)
         {
             using var reader = new StreamReader(await entry.OpenAsync());
-            AssertHasNoWord($"{path}/{entry.FullName}", await reader.ReadToEndAsync());
+            var text = await reader.ReadToEndAsync();
+            AssertHasNoWord($"{path}/{entry.FullName}", text);
+            seen.Append(text);
         }
     }
 

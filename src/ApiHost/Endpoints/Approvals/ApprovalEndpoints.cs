@@ -30,7 +30,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 internal sealed class ApprovalEndpoints(
     IApprovalReader reader, ISubjectDirectory directory, VoteAuthorizer voteAuthorizer, ServiceAccountAuthorizer accountLimits,
     ShellStateProtector shellState, RunAuthorizer access, PolicyDataProvider policy, IRegistryDirectory<BuiltInUser> users,
-    SinglePersonMode singlePerson, TeamOfTwoRule pair, PrivateDiffReader diffs, TimeProvider time)
+    SinglePersonMode singlePerson, TeamOfTwoRule pair, PrivateDiffReader diffs, RunPrivacy privacy, TimeProvider time)
 {
     private const int MaxHostsPerStep = 20;
 
@@ -67,7 +67,7 @@ internal sealed class ApprovalEndpoints(
         await PaginationHelper.WritePageAsync(context, async () =>
         {
             var visible = await access.ListVisibleScopesAsync(actor, context.RequestAborted);
-            var filter = new ApprovalFilter(state, sessionId, withSteps) { VisibleScopes = visible };
+            var filter = new ApprovalFilter(state, sessionId, withSteps) { VisibleScopes = visible, IncludesPrivateOutput = true };
             var page = await reader.ListInboxAsync(actor.Tenant, filter, limit, cursor, context.RequestAborted);
             var permissions = await access.LoadAsync(actor.Tenant, page.Items.Select(i => i.SessionId), context.RequestAborted);
             var items = await Task.WhenAll(page.Items.Select(i => BuildCallerViewAsync(AddMissingEffects(i), actor, permissions)));
@@ -135,6 +135,9 @@ internal sealed class ApprovalEndpoints(
 
     private async Task<ApprovalItem> BuildCallerViewAsync(ApprovalItem item, Actor actor, RunPermissions permissions)
     {
+        var hasPrivateOutput = item.Findings?.Steps.Any(step => step.IsPrivate) == true;
+        if (hasPrivateOutput && !await privacy.CanReadOutputAsync(actor, item.SessionId, CancellationToken.None))
+            item = PrivateOutput.Withhold(item);
         var isOpen = item.State.IsOpen();
         var ineligibleReason = await voteAuthorizer.GetVoteErrorCodeAsync(item, actor) ?? permissions.CheckApproval(actor, item.SessionId)?.Code;
         var approvers = isOpen ? permissions.FilterApprovers(directory.GetSubjects(actor.Tenant), item.SessionId) : [];

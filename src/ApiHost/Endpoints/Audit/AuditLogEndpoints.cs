@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Audit;
 
 /// <summary>Handles <c>GET /api/v1/audit</c>. Lets auditors search the audit log, newest first, and export it as CSV.</summary>
 internal sealed class AuditLogEndpoints(
-    IAuditSearch auditSearch, RunAuthorizer access, ServiceAccountAuthorizer accounts, IPersonNames names, AuditRunDescriber runs)
+    IAuditSearch auditSearch, ServiceAccountAuthorizer accounts, IPersonNames names, AuditRunDescriber runs)
 {
     private static readonly ImmutableArray<QueryParameterDoc> FilterParameters =
     [
@@ -52,7 +52,7 @@ internal sealed class AuditLogEndpoints(
     private async Task ListAuditEntriesAsync(HttpContext context)
     {
         var query = new QueryParameterReader(context);
-        var filter = ReadFilter(query) with { SearchesRuns = await CanReadAllRunsAsync(context) };
+        var filter = ReadFilter(query) with { SearchesRuns = CanReadAllRuns(context) };
         var (limit, cursor) = (query.Limit, query.Cursor);
         if (!await query.ValidateOrWriteProblemAsync()) return;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
@@ -66,14 +66,14 @@ internal sealed class AuditLogEndpoints(
     private async Task ExportCsvAsync(HttpContext context)
     {
         var query = new QueryParameterReader(context);
-        var filter = ReadFilter(query) with { SearchesRuns = await CanReadAllRunsAsync(context) };
+        var filter = ReadFilter(query) with { SearchesRuns = CanReadAllRuns(context) };
         if (await query.ValidateOrWriteProblemAsync()) await AuditCsvExporter.WriteCsvAsync(context, _search, filter);
     }
 
-    private async Task<bool> CanReadAllRunsAsync(HttpContext context)
+    private bool CanReadAllRuns(HttpContext context)
     {
         var actor = AuthenticatedCaller.FromContext(context).Actor;
-        return accounts.ListReadableEnvironments(actor) is null && !await access.CanHideRunsAsync(actor, context.RequestAborted);
+        return accounts.ListReadableEnvironments(actor) is null && !RunAuthorizer.CanHideRuns(actor);
     }
 
     private static AuditFilter ReadFilter(QueryParameterReader query)

@@ -4,12 +4,14 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Evidence;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
@@ -23,15 +25,19 @@ internal sealed class EvidenceBundleEndpoints(
     EvidenceExporter exporter,
     EvidenceBundleWriter bundle,
     IRetentionStore retention,
-    IEvidenceArchive archive
+    IEvidenceArchive archive,
+    RunPrivacy privacy
 )
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/executions/{id}/evidence")
             .RequireAuthorization(AccessPolicies.ExportEvidence)
-            .MapGet("", DownloadEvidenceAsync,
-                new RouteDoc("Download a run's signed evidence for offline verification") { ResponseMediaType = "application/zip" });
+            .MapGet("", DownloadEvidenceAsync, new RouteDoc("Download a run's signed evidence for offline verification")
+            {
+                ResponseMediaType = "application/zip",
+                ErrorCodes = [ApiError.OutputPrivate],
+            });
 
     private async Task DownloadEvidenceAsync(HttpContext context)
     {
@@ -41,6 +47,12 @@ internal sealed class EvidenceBundleEndpoints(
         if (await evidenceReader.GetEvidenceHeadAsync(actor.Tenant, id, context.RequestAborted) is not { } head)
         {
             await RequestSessionResolver.WriteNotFoundOrArchivedAsync(context);
+            return;
+        }
+
+        if (await privacy.FindWithheldAsync(actor, [id], context.RequestAborted) is { Count: > 0 })
+        {
+            await ProblemResponseWriter.WriteAsync(context, PrivateOutput.EvidenceRefusal);
             return;
         }
 

@@ -13,8 +13,8 @@ using Microsoft.Net.Http.Headers;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
-/// Endpoints for a session's artifacts, available to anyone who may read its output. Content is always served as a download, so a browser
-/// never renders a step's file as a page of this server's origin.
+/// Endpoints for a session's artifacts. Content is always served as a download, so a browser never renders a step's file as a page of this
+/// server's origin.
 /// </summary>
 internal sealed class ArtifactEndpoints(
     RequestSessionResolver sessionResolver, IArtifactStore artifactStore, IRetentionStore retention, IAuditLog audit, TimeProvider time)
@@ -33,7 +33,7 @@ internal sealed class ArtifactEndpoints(
                 ResponseMediaType = "application/octet-stream",
                 QueryParameters = [new("name", "The artifact name. Use it to choose between artifacts that have the same content"), new("host",
                     "The host that the artifact came from. Use it to choose between artifacts that have the same content")],
-                ErrorCodes = [ApiError.NoSuchFile, ApiError.SessionArchived, ApiError.RangeNotSatisfiable],
+                ErrorCodes = [ApiError.NoSuchFile, ApiError.OutputPrivate, ApiError.SessionArchived, ApiError.RangeNotSatisfiable],
             }
         );
     }
@@ -58,9 +58,9 @@ internal sealed class ArtifactEndpoints(
             return;
         }
 
-        if (IsRecoveryFile(view, file.Sha256) && !AuthenticatedCaller.FromContext(context).Actor.HasRole(Roles.Admin))
+        if (await FindRefusalAsync(context, view, file) is { } refusal)
         {
-            await ProblemResponseWriter.WriteAsync(context, ApiError.Forbidden, "Only an admin can download a recovery file, because it can contain secrets.");
+            await ProblemResponseWriter.WriteAsync(context, refusal);
             return;
         }
 
@@ -72,6 +72,19 @@ internal sealed class ArtifactEndpoints(
             await ArchivedSessionResponseWriter.WriteGoneResponseAsync(context, archive, "The artifacts");
         else
             await ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchFile, "The content of this artifact is not available on the server.");
+    }
+
+    private async Task<Refusal?> FindRefusalAsync(HttpContext context, SessionView view, KeptFileAnswer file)
+    {
+        if (IsRecoveryFile(view, file.Sha256))
+        {
+            return AuthenticatedCaller.FromContext(context).Actor.HasRole(Roles.Admin)
+                ? null
+                : Refusal.Create(ApiError.Forbidden, "Only an admin can download a recovery file, because it can contain secrets.");
+        }
+
+        var isPrivate = view.Steps.Any(step => step.StepNumber == file.StepNumber && step.HasPrivateFiles);
+        return isPrivate && !await sessionResolver.CanReadPrivateOutputAsync(context, view.SessionId) ? PrivateOutput.FileRefusal : null;
     }
 
     private async Task WriteArtifactContentAsync(HttpContext context, ArtifactId id, KeptFileAnswer file, long size)

@@ -14,7 +14,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 /// Resolves the session ID in the request path within the caller's tenant. Another tenant's session gets the same response as a session
 /// that does not exist.
 /// </summary>
-internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReader reader, SessionSnapshotReader snapshots)
+internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReader reader, SessionSnapshotReader snapshots, RunPrivacy privacy)
 {
     /// <summary>Returns the session ID in the request path. If the ID is invalid, writes a 404 response and returns null.</summary>
     public static async ValueTask<SessionId?> ParseIdOrWriteNotFoundAsync(HttpContext context)
@@ -84,9 +84,16 @@ internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReade
         return head;
     }
 
-    /// <summary>Adds the tail of each executed step's output to the view, as of the view's last event.</summary>
-    public ValueTask<SessionView> AddOutputTailsAsync(SessionView view, CancellationToken cancellationToken) =>
-        reader.AttachOutputTailsAsync(view, cancellationToken);
+    /// <summary>Adds the tail of each executed step's output that the caller may read, as of the view's last event.</summary>
+    public async ValueTask<SessionView> AddOutputTailsAsync(HttpContext context, SessionView view)
+    {
+        view = await reader.AttachOutputTailsAsync(view, context.RequestAborted);
+        return await privacy.WithholdOutputAsync(AuthenticatedCaller.FromContext(context).Actor, view, context.RequestAborted);
+    }
+
+    /// <summary>Returns whether the caller gets the private output and artifacts of a run.</summary>
+    public ValueTask<bool> CanReadPrivateOutputAsync(HttpContext context, SessionId run) =>
+        privacy.CanReadOutputAsync(AuthenticatedCaller.FromContext(context).Actor, run, context.RequestAborted);
 
     /// <summary>
     /// Writes a 404 response. If retention has archived the session, the response gives the location of its evidence instead.

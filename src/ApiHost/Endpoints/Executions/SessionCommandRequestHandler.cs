@@ -140,7 +140,7 @@ internal sealed class SessionCommandRequestHandler(
             if (reply.Refusal is null && !reply.Replayed && reply.View is { } view)
             {
                 if (command.WantsBriefReply) view = await snapshots.EnsureBriefAsync(view, context.RequestAborted);
-                result = await sessionResolver.AddOutputTailsAsync(view, context.RequestAborted);
+                result = await sessionResolver.AddOutputTailsAsync(context, view);
                 return true;
             }
 

@@ -269,7 +269,7 @@ internal sealed class SessionEndpoints(
                     new("offset", "The byte offset to start from", Schema: QueryParameterDoc.IntegerSchema),
                     new("limit", "Maximum number of bytes to return", Schema: QueryParameterDoc.IntegerSchema),
                 ],
-                ErrorCodes = [ApiError.NoSuchStep, ApiError.NoSuchHost, ApiError.SessionArchived],
+                ErrorCodes = [ApiError.NoSuchStep, ApiError.NoSuchHost, ApiError.OutputPrivate, ApiError.SessionArchived],
             }
         );
     }

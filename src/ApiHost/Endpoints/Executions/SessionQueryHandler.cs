@@ -101,7 +101,7 @@ internal sealed class SessionQueryHandler(
         if (atEventId is null) view = await leaseGaps.AddLeaseGapsAsync(view, context.RequestAborted);
         if (atEventId is null) view = await undos.MarkIfUndoneAsync(view, context.RequestAborted);
         await ApiResponseWriter.WriteJsonAsync(
-            context, StatusCodes.Status200OK, await sessionResolver.AddOutputTailsAsync(view, context.RequestAborted));
+            context, StatusCodes.Status200OK, await sessionResolver.AddOutputTailsAsync(context, view));
     }
 
     private async Task<SessionView?> GetPastViewOrWriteNotFoundAsync(HttpContext context, long eventId)
@@ -160,6 +160,12 @@ internal sealed class SessionQueryHandler(
         if (host is not null && await GetUnknownHostErrorAsync(position, step, host, context.RequestAborted) is { } problem)
         {
             await ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchHost, problem);
+            return;
+        }
+
+        if (step.HasPrivateOutput && !await sessionResolver.CanReadPrivateOutputAsync(context, position.Session))
+        {
+            await ProblemResponseWriter.WriteAsync(context, PrivateOutput.OutputRefusal);
             return;
         }
 

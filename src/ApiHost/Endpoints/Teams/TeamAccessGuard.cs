@@ -53,17 +53,17 @@ internal sealed class TeamAccessGuard(
         endpoint.Metadata.Add(guard);
         endpoint.RequestDelegate = async context =>
         {
-            if (await guard.IsActiveAsync(context, collection) && await check(guard, new(context, action)) is { } refusal)
+            if (guard.IsActive(context, collection) && await check(guard, new(context, action)) is { } refusal)
                 await ProblemResponseWriter.WriteAsync(context, refusal);
             else
                 await next(context);
         };
     }
 
-    private async ValueTask<bool> IsActiveAsync(HttpContext context, string collection)
+    private bool IsActive(HttpContext context, string collection)
     {
         var actor = AuthenticatedCaller.FromContext(context).Actor;
-        return maps.HasEntries(actor.Tenant) || (collection == RunCollection && await runs.CanHideRunsAsync(actor, context.RequestAborted));
+        return maps.HasEntries(actor.Tenant) || (collection == RunCollection && RunAuthorizer.CanHideRuns(actor));
     }
 
     private async Task<Refusal?> CheckRunAsync(GuardedRequest request)

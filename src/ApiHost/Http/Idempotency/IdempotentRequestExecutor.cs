@@ -119,7 +119,7 @@ internal sealed class IdempotentRequestExecutor(
                     $"an idempotency record refers to event {record.EventId} of run {sessionId}, which does not exist");
             if (record.Status == StatusCodes.Status201Created) context.Response.Headers.Location = $"/api/v1/executions/{sessionId}";
             await Http.ApiResponseWriter.WriteJsonAsync(
-                context, record.Status, await sessionResolver.AddOutputTailsAsync(view, context.RequestAborted));
+                context, record.Status, await sessionResolver.AddOutputTailsAsync(context, view));
         }
         else
         {

@@ -17,6 +17,9 @@ public sealed record AccessScope(ImmutableArray<string> Runbooks, ImmutableArray
     /// <inheritdoc cref="SessionPlan.PrivateTo"/>
     [Id(2)] public string? PrivateTo { get; init; }
 
+    /// <summary>Whether any step has <see cref="PlannedStep.HasPrivateOutput"/>.</summary>
+    [Id(3)] public bool HasPrivateOutput { get; init; }
+
     /// <summary>The permission that is needed to start or control a run with this scope.</summary>
     public AccessPermission RunPermission => Runbooks.IsEmpty ? AccessPermission.RunCommands : AccessPermission.RunRunbooks;
 
@@ -32,6 +35,7 @@ public sealed record AccessScope(ImmutableArray<string> Runbooks, ImmutableArray
     {
         var text = string.Join('\n', Runbooks.Concat(Targets));
         if (PrivateTo is not null) text += "\0" + PrivateTo;
+        if (HasPrivateOutput) text += "\0\0";
         return BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
 
@@ -41,6 +45,10 @@ public sealed record AccessScope(ImmutableArray<string> Runbooks, ImmutableArray
             .Select(source => source.RunbookId).Prepend(plan.RunbookId)
             .Where(id => id is not (AdHocCommand.RunbookId or PlannedUndo.RunbookId));
         var targets = plan.Steps.SelectMany(step => step.ListTargets()).DistinctBy(target => (target.Kind, target.Name)).Select(target => target.Key);
-        return new([.. runbooks.Distinct(StringComparer.Ordinal)], [.. targets.Order(StringComparer.Ordinal)]) { PrivateTo = plan.PrivateTo };
+        return new([.. runbooks.Distinct(StringComparer.Ordinal)], [.. targets.Order(StringComparer.Ordinal)])
+        {
+            PrivateTo = plan.PrivateTo,
+            HasPrivateOutput = plan.Steps.Any(step => step.HasPrivateOutput),
+        };
     }
 }

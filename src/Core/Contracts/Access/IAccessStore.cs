@@ -17,8 +17,9 @@ public interface IAccessStore
     /// <summary>Returns the tenant's scopes that were stored since a position, which starts at 0. A scope can be returned more than once.</summary>
     Task<(IReadOnlyList<StoredScope> Scopes, long Position)> ListScopesAsync(TenantId tenant, long position, CancellationToken cancellationToken);
 
-    /// <summary>Returns whether the tenant has ever had a run with <see cref="AccessScope.PrivateTo"/>.</summary>
-    Task<bool> HasPrivateScopesAsync(TenantId tenant, CancellationToken cancellationToken);
+    /// <summary>Returns those of the runs that the subject requested, or that an account, schedule or webhook of theirs did.</summary>
+    Task<IReadOnlyList<SessionId>> ListOwnRunsAsync(
+        TenantId tenant, IEnumerable<SessionId> runs, string subject, CancellationToken cancellationToken);
 
     /// <summary>Stores the scopes of the runs that earlier releases created, newest first.</summary>
     Task AddMissingScopesAsync(TenantId tenant, CancellationToken cancellationToken);

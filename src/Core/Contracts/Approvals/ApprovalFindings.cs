@@ -77,6 +77,9 @@ public sealed record StepFinding
     /// <summary>For a check that Cavra added, the number of the step that it serves (additive).</summary>
     [Id(681), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? ServesStep { get; init; }
 
+    /// <summary>Whether the output is private. Callers who may not read it get a notice instead.</summary>
+    [Id(1300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsPrivate { get; init; }
+
     /// <summary>Whether the output was truncated.</summary>
     [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool HasMore { get; init; }
 }

@@ -91,7 +91,6 @@ public static class FormatFeature
     public const int LockoutGuards = FormatLevel.Ninth;
     public const int PreviewCompleteness = FormatLevel.Ninth;
     public const int QuiescedServices = FormatLevel.Ninth;
-    public const int ReadGrants = FormatLevel.Ninth;
     public const int RestartsAfterUndo = FormatLevel.Ninth;
     public const int RunWindows = FormatLevel.Ninth;
     public const int SplitHostScripts = FormatLevel.Ninth;
@@ -151,7 +150,6 @@ public static class FormatFeature
     public const int OfferedUndo = FormatLevel.Eleventh;
     public const int OpenSqlInputs = FormatLevel.Eleventh;
     public const int PreviewRechecks = FormatLevel.Eleventh;
-    public const int PrivateValues = FormatLevel.Eleventh;
     public const int RollbackChecks = FormatLevel.Eleventh;
     public const int ServiceHealthChecks = FormatLevel.Eleventh;
     public const int SlackDiagnostics = FormatLevel.Eleventh;

@@ -25,6 +25,9 @@ public sealed record ApprovalFilter(string State = "open", SessionId? Session = 
     /// <summary>The IDs of the access scopes whose runs the caller may view, or null for all runs.</summary>
     public IReadOnlyList<long>? VisibleScopes { get; init; }
 
+    /// <summary>Whether the findings keep private output. The caller must then check who gets it.</summary>
+    public bool IncludesPrivateOutput { get; init; }
+
     /// <summary>The only approval to return. It applies unless the state is <c>open</c>.</summary>
     public ApprovalId? Approval { get; init; }
 }

@@ -17,6 +17,6 @@ public sealed record PlannedPrivacy
     /// <summary>Whether the output is left unmasked, because the run is private or the step declares outputs or artifacts.</summary>
     [Id(2)] public bool ShowsValues { get; init; }
 
-    /// <summary>Whether standard output is withheld, because the step prints private data in a run that viewers can see.</summary>
+    /// <summary>Whether standard output is discarded. Only stored plans have this, in place of <see cref="PlannedStep.HasPrivateOutput"/>.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool WithholdsOutput { get; init; }
 }

@@ -288,6 +288,12 @@ public sealed record PlannedStep
     /// <summary>Set if the step takes in or may receive private values.</summary>
     [Id(620), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedPrivacy? Privacy { get; init; }
 
+    /// <summary>Whether only the run's requester, its owner, approvers and auditors get the output. It is not part of the step's digest.</summary>
+    [Id(1300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool HasPrivateOutput { get; init; }
+
+    /// <summary>Whether the same holds for the step's artifacts.</summary>
+    [Id(1301), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool HasPrivateFiles { get; init; }
+
     /// <summary>Whether the worker also reports what will work on the host. Default: false.</summary>
     [Id(541), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool TestsHost { get; init; }
 

@@ -352,6 +352,12 @@ public sealed record StepView
     [Id(130), JsonIgnore]
     public PlannedDatabase? Database { get; init; }
 
+    /// <summary>True if only the run's requester, its owner, approvers and auditors get the step's output.</summary>
+    [Id(1300), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool HasPrivateOutput { get; init; }
+
+    /// <summary>True if only those people get the step's artifacts.</summary>
+    [Id(1301), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool HasPrivateFiles { get; init; }
+
     /// <summary>The step's target, if it is no host, cluster or database.</summary>
     [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public TargetReference? Target { get; init; }
 }
@@ -362,34 +368,3 @@ public sealed record StepView
 /// <param name="Shell">Whether the command is a single script for <c>/bin/sh -c</c>.</param>
 [GenerateSerializer, Alias("cavra.step-args"), Immutable]
 public sealed record StepArgs(int Timeout, string Cwd, bool Shell);
-
-/// <summary>A step's rollback and its result.</summary>
-[GenerateSerializer, Alias("cavra.rollback-view"), Immutable]
-public sealed record RollbackView
-{
-    [Id(0)] public required StepCommand Command { get; init; }
-    [Id(1)] public ImmutableArray<string> Conditions { get; init; } = [];
-
-    /// <summary>
-    /// The rollback's state, using the same values as a step (running, succeeded or failed); null until the rollback is requested.
-    /// </summary>
-    [Id(2)] public StepState? State { get; init; }
-    [Id(3)] public StepOutcome? Outcome { get; init; }
-    [Id(4)] public int? ExitCode { get; init; }
-    [Id(5)] public string? Digest { get; init; }
-
-    /// <summary>The user that the rollback runs as on its hosts (additive).</summary>
-    [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Become { get; init; }
-
-    /// <summary>
-    /// For a manual rollback, the task that replaces the command. While the state is pending, the run waits for the answer (additive).
-    /// </summary>
-    [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public StepQuestion? Ask { get; init; }
-
-    /// <summary>Whether the rollback restores the Kubernetes objects that the step changed, instead of running a command. Default: false.</summary>
-    [Id(110), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Automatic { get; init; }
-}
-
-/// <summary>The last part of a step's output.</summary>
-[GenerateSerializer, Alias("cavra.step-output-view"), Immutable]
-public sealed record StepOutputView(string StdoutTail, string StderrTail, long Bytes, bool Truncated);

@@ -158,6 +158,7 @@ public sealed record ApiError
     public static readonly ApiError LocalPath = Declare("local_path", 422, "A command names a path on the requester's machine");
     public static readonly ApiError TargetInvalid = Declare("target_invalid", 422, "A step cannot use its target");
     public static readonly ApiError DatabaseForbidden = Declare("database_forbidden", 403, "Not in a group that can query the database");
+    public static readonly ApiError OutputPrivate = Declare("output_private", 403, "Only the requester, approvers and auditors can read this");
     public static readonly ApiError AccessDenied = Declare("access_denied", 403, "The target or runbook belongs to another team");
     public static readonly ApiError SecondAdminRequired = Declare("second_admin_required", 409, "The change is waiting for a second admin");
     public static readonly ApiError NoResult = Declare("no_result", 404, "The step has no stored SQL result");

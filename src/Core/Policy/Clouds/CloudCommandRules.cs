@@ -38,9 +38,6 @@ internal sealed class CloudCommandRules(PlannedCloud cloud) : ITargetCommandRule
             || (IsOwnProgram(command, data) && CloudVerbs.NamesRead(command)));
     }
 
-    public bool PrintsPrivateData(CommandAnalysisResult facts) =>
-        facts.Commands.Any(command => cloud.Programs.Contains(command.Program) && CloudVerbs.NamesPrivateRead(command));
-
     public bool IsKnownProgram(AnalyzedCommand command, PolicyData data) => IsOwnProgram(command, data)
         || (LocalUtilities.Contains(command.Program) && CommandRuleMatcher.IsTrustedProgramPath(data, command.Path));
 
@@ -77,8 +74,6 @@ internal sealed class CloudCommandRules(PlannedCloud cloud) : ITargetCommandRule
 
     private string ExplainRead(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
     {
-        if (PrintsPrivateData(facts))
-            return "it can print secrets, objects or state";
         if (ReadOnlyStepAnalyzer.LeavesNothingToUndo(facts, data) && FindReadObstacle(question, facts) is { } obstacle)
             return obstacle;
         return question.Login == TargetLogins.Read

@@ -1,13 +1,12 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Spelling;
-using Cavra.Actors.Policy.Rules;
 
 namespace Cavra.Actors.Policy.Clouds;
 
 /// <summary>
 /// Recognizes the verbs that cloud programs share. This is no proof, so it never lets a command run without approval. It only adds an approver,
-/// keeps output private, or spares a read the demand for a rollback.
+/// or spares a read the demand for a rollback.
 /// </summary>
 internal static class CloudVerbs
 {
@@ -19,9 +18,6 @@ internal static class CloudVerbs
 
     private static readonly FrozenSet<string> Changes = WordSet.FromText(
         "create update set put add apply deploy start restart reset resize run invoke import restore patch edit cp mv sync rsync remove enable disable");
-
-    private static readonly FrozenSet<string> PrivateWords = WordSet.FromText(
-        "secret secrets secretsmanager parameter parameters object item items cat access state output token password credentials presign scan query");
 
     /// <summary>Returns whether the command deletes or stops something, or computes its verb.</summary>
     public static bool NamesDeletion(AnalyzedCommand command)
@@ -50,9 +46,6 @@ internal static class CloudVerbs
         var verbs = ListOperands(command).Take(command.Program == "aws" ? 2 : int.MaxValue).Select(FindVerb).ToList();
         return verbs.Exists(Reads.Contains) && !verbs.Exists(Changes.Contains) && !NamesDeletion(command);
     }
-
-    public static bool NamesPrivateRead(AnalyzedCommand command) => CopiesToOutput(command)
-        || (!CommandRuleMatcher.IsProvenRead(command) && ListOperands(command).SelectMany(word => word.Text.Split('-')).Any(PrivateWords.Contains));
 
     private static bool CopiesToOutput(AnalyzedCommand command)
     {

@@ -10,7 +10,6 @@ using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Kubernetes;
-using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks;
@@ -23,8 +22,8 @@ using Cavra.Actors.Targets;
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
-/// Marks an ad hoc run of privileged reads as private, and records what a grant must cover to approve it. The plan keeps its gates, because
-/// grants are looked up before each step.
+/// Records what a grant must cover to approve an ad hoc run of privileged reads. The plan keeps its gates, because grants are looked up before
+/// each step.
 /// </summary>
 public sealed class ReadGrantPlanner(CompileRequest request)
 {
@@ -34,10 +33,6 @@ public sealed class ReadGrantPlanner(CompileRequest request)
     public SessionPlan Apply(SessionPlan plan, Actor requester, string? ticket = null)
     {
         var settings = request.Policy.GetApprovalSettings(request.Profile);
-        if (settings.ShouldAutoApproveReads && requester.Source == SessionSource.Person && OnlyShowsComposeValues(plan))
-            return WithScope(PrivacyPlanner.MakePrivate(plan, requester), null);
-        if (requester.Source == SessionSource.Person && PrivacyPlanner.ReadsOwnValues(plan, requester))
-            plan = WithScope(PrivacyPlanner.MakePrivate(plan, requester), null);
         if (settings is not { ShouldOfferReadGrants: true, ShouldAutoApproveReads: true } || plan.RunbookId != AdHocCommand.RunbookId)
             return plan;
         var isAgent = requester is { Source: SessionSource.Agent, Owner: not null };
@@ -45,18 +40,16 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         if (requester.Source != SessionSource.Person && !(isAgent && inTicket is not null))
             return plan;
         if (!plan.Steps.All(step => step.IsProvenReadOnly))
-            return inTicket is null ? plan : OfferCommand(plan, requester, inTicket);
+            return inTicket is null || plan.PrivateTo is not null ? plan : OfferCommand(plan, requester, inTicket);
 
         var gated = plan.Steps.Where(step => step.Decision.Verdict != Verdict.Allow).ToList();
-        var isPrivileged = gated.SelectMany(step => step.Decision.Rules)
-            .Any(rule => IsReadRule(rule) || rule.Id == SensitiveReadRule.CredentialRuleId);
-        if (!isPrivileged)
+        if (!gated.Exists(step => step.Decision.Rules.Any(IsReadRule)) || FindScope(plan, gated, requester) is not { } scope)
             return plan;
-        var scope = FindScope(plan, gated, requester);
-        if (!isAgent)
-            plan = PrivacyPlanner.MakePrivate(plan, requester);
-        return WithScope(plan, scope is null ? null : scope with { Ticket = inTicket });
+        return WithScope(plan, scope with { Ticket = inTicket });
     }
+
+    internal static bool IsReadRule(RuleHit hit) =>
+        hit.Id is AccountRuleId or RootLoginRule.RuleId or SensitiveReadRule.DatabaseRuleId || hit == PodRead.Rule;
 
     internal static SessionPlan WithScope(SessionPlan plan, GrantScope? scope)
     {
@@ -84,16 +77,6 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         ImmutableArray<GrantTarget> targets = [.. step.Hosts.Select(host => CreateTarget(request, host, step.Become ?? host.User))];
         ticket = ticket with { Targets = targets, Command = step.Name, CommandDigest = digest.ComputeDigest() };
         return WithScope(plan, CreateScope(plan, requester, targets) with { Ticket = ticket });
-    }
-
-    /// <summary>This read is not proven, and no rule can mask what it prints, because the values of <c>.env</c> can be anywhere in it.</summary>
-    private bool OnlyShowsComposeValues(SessionPlan plan)
-    {
-        if (!plan.Steps.Any(step => step.Decision.Rules.Contains(SensitiveReadRule.ComposeValues)))
-            return false;
-        return plan.Steps.SelectMany(step => PolicyQuestion.ForStep(step, request.Profile).AnalyzeCommand(request.Policy).Commands).All(command =>
-            command is { AppearsReadOnly: true } or { Origin: CommandOrigin.StepShell } or { Program: "sudo" or "cd" or "set" }
-            || ContainerSecretDetector.ShowsComposeValues(command));
     }
 
     private GrantScope? FindScope(SessionPlan plan, List<PlannedStep> gated, Actor requester)
@@ -124,9 +107,6 @@ public sealed class ReadGrantPlanner(CompileRequest request)
 
     // A policy's own rule can have the ID of a shipped one.
     private bool IsShippedReadRule(RuleHit hit) => IsReadRule(hit) && !request.Policy.Rules.Any(rule => rule.Id == hit.Id && !rule.IsFromPreset);
-
-    private static bool IsReadRule(RuleHit hit) =>
-        hit.Id is AccountRuleId or RootLoginRule.RuleId or SensitiveReadRule.DatabaseRuleId || hit == PodRead.Rule;
 
     /// <summary>Returns no targets if no grant can cover the step.</summary>
     private List<GrantTarget> ListGrantableTargets(PlannedStep step)

@@ -1,10 +1,11 @@
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Policy.Targets;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
@@ -13,47 +14,57 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Privacy;
 
-/// <summary>Marks the steps that take in or may receive private values (ADR 48).</summary>
+/// <summary>Decides which values, output, artifacts and runs are private (ADR 48). The preset and the caller's interface do not matter.</summary>
 public static class PrivacyPlanner
 {
     public static void MarkSteps(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        if (!request.Supports(FormatFeature.PrivateValues))
-            return;
         var carried = new HashSet<string>(StringComparer.Ordinal);
-        var hasChanges = steps.Exists(entry => !entry.Planned.IsProvenReadOnly);
-        var isPrivate = request.IsAdHoc && HasOnlyTargetReads(request, steps.ConvertAll(entry => entry.Planned));
+        var isProd = EnvironmentProfileCatalog.GetRules(request.Profile).Environment == TargetEnvironment.Prod;
+        var hasUnkeptData = false;
         for (var index = 0; index < steps.Count; index++)
         {
             var (step, source) = steps[index];
-            if (step is not { Omitted: null, IsDryRun: false, Action: StepAction.Run } || !StepConnectorRegistry.GetForStep(step).SupportsScripts)
+
+            // An automatic preview or an undo prints only diffs, and a database step only counts. Both have their own rules.
+            if (step is not { Omitted: null, IsDryRun: false, Undo: null, Database: null, Ask: null })
                 continue;
-            step = MarkStep(request, step, step.Terminal is null ? new(StringComparer.Ordinal) : carried);
-            if ((hasChanges && IsQueuedPrivateRead(request, step)) || (!isPrivate && IsExposedTargetRead(request, step)))
-                step = step with { Privacy = (step.Privacy ?? new()) with { WithholdsOutput = true } };
+            if (step.Action is StepAction.Run && StepConnectorRegistry.GetForStep(step).SupportsScripts)
+                step = MarkValues(request, step, step.Terminal is null ? new(StringComparer.Ordinal) : carried);
+            var rules = ListRules(request, step);
+            step = step with { HasPrivateOutput = CanPrintPrivateData(step, rules) };
+
+            // One step can dump data for a later one to compress and keep.
+            var readsPrivateData = step.HasPrivateOutput || !source.Credentials.IsEmpty;
+            if (step.Keep.IsDefaultOrEmpty)
+                hasUnkeptData |= readsPrivateData;
+            else if (isProd)
+                step = step with { HasPrivateFiles = readsPrivateData || hasUnkeptData || rules[0].UsesPrivileges };
             steps[index] = (step, source);
         }
     }
 
-    /// <summary>Makes a typed run private if it only reads, and if someone must approve a read because of what it may print.</summary>
-    public static SessionPlan HideTargetReads(CompileRequest request, SessionPlan plan, Actor requester) =>
-        HasOnlyTargetReads(request, plan.Steps) ? ReadGrantPlanner.WithScope(MakePrivate(plan, requester), null) : plan;
-
-    public static bool NeedsCapability(PlannedStep step) => step.Privacy is not null
-        || (step.Inspection is { Searches.IsDefault: false } inspection && inspection.Searches.Any(search => search.IsNamedFile));
-
-    /// <summary>Returns whether the run only reads, and uses private values that its requester has read before.</summary>
-    public static bool ReadsOwnValues(SessionPlan plan, Actor requester) =>
-        plan.Steps.All(step => step.IsProvenReadOnly && HasOnlyOwnValues(step, requester)) && plan.Steps.Any(PrivateValues.AreUsedBy);
-
-    /// <summary>Hides the run from viewers, so that its output needs no masks.</summary>
-    public static SessionPlan MakePrivate(SessionPlan plan, Actor requester)
+    /// <summary>Hides a run from viewers if a person has typed it, and it only reads private data. Its output then needs no masks.</summary>
+    public static SessionPlan HideTypedReads(CompileRequest request, SessionPlan plan, Actor requester)
     {
-        return plan with { PrivateTo = requester.Subject, Steps = [.. plan.Steps.Select(ShowValues)] };
+        if (requester.Source != SessionSource.Person || plan.RunbookId != AdHocCommand.RunbookId)
+            return plan;
+        if (!plan.Steps.All(step => step.IsProvenReadOnly || IsUnprovenRead(request, step)))
+            return plan;
+        var usesOwnValues = plan.Steps.All(step => HasOnlyOwnValues(step, requester))
+            && plan.Steps.Any(step => PrivateValues.AreUsedBy(step) || step.Privacy is { Sites.IsEmpty: false });
+        var isPrivileged = plan.Environment != TargetEnvironment.Dev && plan.Steps.Any(IsPrivilegedRead);
+        if (!usesOwnValues && !isPrivileged)
+            return plan;
+        plan = plan with { Digest = "", PrivateTo = requester.Subject, Steps = [.. plan.Steps.Select(ShowValues)] };
+        return plan with { Digest = PlanJson.ComputeDigest(plan) };
 
         PlannedStep ShowValues(PlannedStep step) =>
             step.Privacy is { } privacy && HasOnlyOwnValues(step, requester) ? step with { Privacy = privacy with { ShowsValues = true } } : step;
     }
+
+    public static bool NeedsCapability(PlannedStep step) => step.Privacy is not null
+        || (step.Inspection is { Searches.IsDefault: false } inspection && inspection.Searches.Any(search => search.IsNamedFile));
 
     /// <summary>The reason why a step is not a proven read can quote its arguments.</summary>
     public static PlannedGate HideValues(PlannedGate gate, List<(PlannedStep Planned, RunbookStep Step)> steps)
@@ -63,24 +74,44 @@ public static class PrivacyPlanner
         return gate;
     }
 
-    private static bool HasOnlyTargetReads(CompileRequest request, IReadOnlyList<PlannedStep> steps) =>
-        steps.Any(step => !step.IsProvenReadOnly)
-        && steps.All(step => step.IsProvenReadOnly || TargetCommandRules.IsUnprovenRead(step, request.Profile, request.Policy));
+    /// <summary>The step's command comes first. A written rollback or preview prints into the same step.</summary>
+    private static List<PrivateOutputRule> ListRules(CompileRequest request, PlannedStep step)
+    {
+        var preview = step.Preview is { IsAuto: false } ? PolicyQuestion.ForPreview(step, request.Profile) : null;
+        var rollback = step.Rollback is { Ask: null } ? PolicyQuestion.ForRollback(step, request.Profile) : null;
+        PolicyQuestion?[] questions = [PolicyQuestion.ForStep(step, request.Profile), preview, rollback];
+        return [.. questions.OfType<PolicyQuestion>().Select(question => new PrivateOutputRule(question, request.Policy))];
+    }
 
-    /// <summary>An author who declares outputs passes the data on.</summary>
-    private static bool IsExposedTargetRead(CompileRequest request, PlannedStep step) =>
-        step.Outputs.IsDefaultOrEmpty && TargetCommandRules.IsPrivateRead(step, request.Profile, request.Policy);
+    private static bool CanPrintPrivateData(PlannedStep step, List<PrivateOutputRule> rules)
+    {
+        if (step.Privacy is { ShowsValues: true })
+            return true;
+
+        // Any answer of a cloud can contain secrets, apart from those of the listed reads.
+        return TargetCommandRules.Find(step.Target) is not null ? !step.IsProvenReadOnly : rules.Exists(rule => rule.CanPrintPrivateData());
+    }
+
+    private static bool IsPrivilegedRead(PlannedStep step) => step.HasPrivateOutput
+        || step.Decision.Rules.Any(rule => ReadGrantPlanner.IsReadRule(rule) || rule.Id == SensitiveReadRule.CredentialRuleId);
+
+    private static bool IsUnprovenRead(CompileRequest request, PlannedStep step)
+    {
+        if (TargetCommandRules.IsUnprovenRead(step, request.Profile, request.Policy))
+            return true;
+
+        // No rule can mask what this prints, because the values of .env can be anywhere in it.
+        var commands = PolicyQuestion.ForStep(step, request.Profile).AnalyzeCommand(request.Policy).Commands;
+        return commands.Any(ContainerSecretDetector.ShowsComposeValues) && commands.All(command =>
+            command is { AppearsReadOnly: true } or { Origin: CommandOrigin.StepShell } or { Program: "sudo" or "cd" or "set" }
+            || ContainerSecretDetector.ShowsComposeValues(command));
+    }
 
     // Several people can share the variables of a notebook.
     private static bool HasOnlyOwnValues(PlannedStep step, Actor requester) =>
         step.Terminal is not { Suppliers.IsDefault: false } terminal || terminal.Suppliers.All(supplier => supplier.Person == requester.Person);
 
-    /// <summary>The prompt queues a read behind a change, and thereby moves it into a run that is not private.</summary>
-    private static bool IsQueuedPrivateRead(CompileRequest request, PlannedStep step) =>
-        step is { IsProvenReadOnly: true, IsFollow: false, Terminal.Line: not null }
-        && new PrivateSiteSelector(request, PolicyQuestion.ForStep(step, request.Profile), []).PrintsPrivateData();
-
-    private static PlannedStep MarkStep(CompileRequest request, PlannedStep step, HashSet<string> privateNames)
+    private static PlannedStep MarkValues(CompileRequest request, PlannedStep step, HashSet<string> privateNames)
     {
         if (request.Runbook.RunbookId == AdHocCommand.RunbookId)
             privateNames.UnionWith(PrivateValues.ListReceived(step).Where(PrivateValues.IsHidden).Select(variable => variable.Name));
@@ -99,7 +130,10 @@ public static class PrivacyPlanner
         {
             var script = ValueSiteFinder.GetScript(command);
             var found = ValueSiteFinder.Find(script);
-            return found.IsEmpty ? [] : new PrivateSiteSelector(request, createQuestion(step, request.Profile)!, privateNames).Select(script, found);
+            if (found.IsEmpty)
+                return [];
+            var selector = new PrivateSiteSelector(request, createQuestion(step, request.Profile)!, privateNames, step.Terminal is not null);
+            return selector.Select(script, found);
         }
     }
 }

@@ -1,7 +1,5 @@
-using System.Collections.Frozen;
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.CommandAnalysis.Spelling;
 using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Hosts.Terminals;
@@ -13,57 +11,19 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Privacy;
 
-/// <summary>Selects the places where one command takes in private values. In a runbook, only credential files count.</summary>
+/// <summary>Selects the places where one command takes in private values.</summary>
 /// <param name="privateNames">The variables that may be private, or <see cref="ShellVariable.Any"/>. The command's own are added.</param>
-internal sealed partial class PrivateSiteSelector(CompileRequest request, PolicyQuestion question, HashSet<string> privateNames)
+/// <param name="sharesVariables">Whether later steps get the command's variables. For other steps of a runbook, only credential files count.</param>
+internal sealed partial class PrivateSiteSelector(CompileRequest request, PolicyQuestion question, HashSet<string> privateNames, bool sharesVariables)
 {
-    // These tell root nothing that they would not tell everyone.
-    private static readonly FrozenSet<string> PublicPrograms = WordSet.FromText("""
-        (write) : [ basename cd date dirname doas dpkg echo expr false hostname id lsb_release mktemp nproc pgrep pidof printf pwd read seq set sudo
-        test tr true uname which whoami
-        """);
-
     private readonly bool _isAdHoc = request.Runbook.RunbookId is AdHocCommand.RunbookId or PlannedUndo.RunbookId;
     private readonly List<int> _selected = [];
 
-    private bool IsPrivileged =>
-        question.BecomeUser is not null || (question.HasRootLogin && request.Policy.GetApprovalSettings(request.Profile).ProtectsRootLogins);
-
     public ImmutableArray<int> Select(string script, ImmutableArray<ValueSite> sites)
     {
-        AddSites(script, sites, IsPrivileged);
+        AddSites(script, sites, PrivateOutputRule.IsPrivileged(question, request.Policy));
         return [.. _selected];
     }
-
-    /// <summary>Returns whether a read prints private files or rows. Logs do not count, because people check a change with them.</summary>
-    public bool PrintsPrivateData()
-    {
-        var settings = request.Policy.Settings;
-        if (!settings.ShouldAutoApproveReads)
-            return false;
-        var facts = question.AnalyzeCommand(request.Policy);
-        if (facts.Commands.Any(command => SensitiveReadRule.DatabaseClients.Contains(command.Program)))
-            return true;
-        var printers = facts.Commands.Where(PrintsMoreThanLogs);
-        if (settings.ShouldOfferReadGrants && printers.Any(command => IsPrivileged || command.BecomeUser is not null))
-            return true;
-        return CredentialReadFinder.FindRead(question, facts, request.Policy) is { } read && read != CredentialReadFinder.UnknownFile;
-    }
-
-    private static bool PrintsMoreThanLogs(AnalyzedCommand command)
-    {
-        if (!FileOperandCatalog.IsPrinter(command.Program) || IsPublic(command))
-            return false;
-        var files = FileOperandCatalog.SplitArguments(command).Operands;
-        return files.Count == 0 || !files.TrueForAll(file => LogFileRegex().IsMatch(file.Text));
-    }
-
-    [GeneratedRegex(@"\A/var/log/|\.log\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
-    private static partial Regex LogFileRegex();
-
-    private static bool IsPublic(AnalyzedCommand command) => PublicPrograms.Contains(command.Program)
-        || (FileOperandCatalog.IsPrinter(command.Program) && !FileOperandCatalog.IsRecursive(command)
-            && FileOperandCatalog.SplitArguments(command).Operands.Count == 0);
 
     /// <summary>An inner shell can report only through its own output, which must not be another program's input.</summary>
     private static bool CanReport(string script, ValueSite inner, ImmutableArray<ValueSite> sites) =>
@@ -112,16 +72,16 @@ internal sealed partial class PrivateSiteSelector(CompileRequest request, Policy
         code = ReleaseFileRegex.Replace(code, ":");
         var inputs = string.Concat(InputFileRegex.Matches(code).Select(match => "\ncat " + match.Groups["file"].Value));
         var commands = CommandAnalyzer.Analyze(PromptScript.ToScript(code + inputs), question.IsOnHosts).Commands
-            .Where(command => command.Origin != CommandOrigin.StepShell && !IsPublic(command)).ToList();
+            .Where(command => command.Origin != CommandOrigin.StepShell && !PrivateOutputRule.IsPublic(command)).ToList();
         if (_isAdHoc && commands.Exists(command => command.Program is "source" or "."))
             return true;
-        var settings = request.Policy.Settings;
-        if (commands.Count == 0 || !settings.ShouldAutoApproveReads)
+        if (commands.Count == 0)
             return false;
-        if (_isAdHoc && commands.Exists(command => SensitiveReadRule.DatabaseClients.Contains(command.Program)))
+        var passesValuesOn = _isAdHoc || sharesVariables;
+        if (passesValuesOn && commands.Exists(command => SensitiveReadRule.DatabaseClients.Contains(command.Program)))
             return true;
         var suppliers = commands.Where(command => countsChanges || command.AppearsReadOnly);
-        if (_isAdHoc && settings.ShouldOfferReadGrants && suppliers.Any(command => isPrivileged || command.BecomeUser is not null))
+        if (passesValuesOn && suppliers.Any(command => isPrivileged || command.BecomeUser is not null))
             return true;
         return ReadsCredentials(commands);
     }

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
@@ -167,6 +168,10 @@ public sealed class PolicyData
 
     /// <summary>The line that names the preset.</summary>
     internal int PresetLine { get; init; }
+
+    /// <summary>Recognizes the shipped credential files under every preset, and the policy's own.</summary>
+    internal CredentialPathMatcher CredentialMatcher =>
+        field ??= new(CredentialFileDetector.ShippedPatterns.Union(CredentialFiles, StringComparer.Ordinal));
 
     /// <summary>The files that cannot be read without approval, even where other reads can.</summary>
     internal ImmutableArray<string> CredentialFiles { get; init; } = [];

@@ -24,7 +24,7 @@ internal sealed class CredentialReadFinder
 
     private CredentialReadFinder(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
     {
-        (_facts, _matcher) = (facts, new CredentialPathMatcher(data.CredentialFiles));
+        (_facts, _matcher) = (facts, data.CredentialMatcher);
         _paths = new ScriptPathResolver(question.Command, facts, question.WorkingDirectory, question.IsOnHosts);
     }
 

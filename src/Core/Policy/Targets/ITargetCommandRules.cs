@@ -12,9 +12,6 @@ internal interface ITargetCommandRules
     /// <summary>Returns whether the command looks like a read. Without a proof, it needs approval but no rollback.</summary>
     bool AppearsToRead(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data);
 
-    /// <summary>Returns whether the command is known to print secrets, objects or state.</summary>
-    bool PrintsPrivateData(CommandAnalysisResult facts);
-
     /// <summary>Returns whether the program is an ordinary one on this target, although the allow list does not name it.</summary>
     bool IsKnownProgram(AnalyzedCommand command, PolicyData data);
 

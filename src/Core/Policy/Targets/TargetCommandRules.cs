@@ -22,8 +22,4 @@ internal static class TargetCommandRules
         var question = PolicyQuestion.ForStep(step, profile);
         return rules.AppearsToRead(question, question.AnalyzeCommand(data), data);
     }
-
-    /// <summary>Returns whether the step is a read that is known to print secrets, objects or state.</summary>
-    public static bool IsPrivateRead(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        IsUnprovenRead(step, profile, data) && Find(step.Target)!.PrintsPrivateData(PolicyQuestion.ForStep(step, profile).AnalyzeCommand(data));
 }

@@ -150,6 +150,7 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
                 EndedAt = new(reader.GetDateTime(5)),
                 Output = text,
                 IsPreview = isPreview,
+                IsPrivate = payloads.Any(PrivateOutput.IsInPayload),
                 HasMore = !isComplete,
             }));
         }

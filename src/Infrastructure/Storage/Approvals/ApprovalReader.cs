@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Rows;
 using Cavra.Actors.Storage.Teams;
@@ -61,6 +62,7 @@ internal sealed class ApprovalReader(DatabaseExecutor database) : IApprovalReade
         var page = await new ObjectionReader(database).AttachAsync(tenant, [.. items.Take(limit)], cancellationToken);
         if (!filter.IncludeFindings) return new(page, nextCursor);
         var withFindings = await _findingsReader.AttachFindingsAsync(tenant, page, cancellationToken);
+        if (!filter.IncludesPrivateOutput) withFindings = [.. withFindings.Select(PrivateOutput.Withhold)];
         return new(await new InspectionFindingsReader(database).AttachAsync(tenant, withFindings, cancellationToken), nextCursor);
     }
 

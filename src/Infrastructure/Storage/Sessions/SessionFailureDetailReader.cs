@@ -114,9 +114,12 @@ internal sealed class SessionFailureDetailReader(DatabaseExecutor database)
         return TruncateOrNull(PhraseFallback.RemoveExitCode(text).Trim());
     }
 
-    private static string? GetLastOutputLine(string payload) =>
-        Encoding.UTF8.GetString(OutputChunkParser.ReadUtf8Text(payload)).Split(['\r', '\n']).Select(l => TruncateOrNull(l.Trim()))
-            .LastOrDefault(l => l is not null);
+    private static string? GetLastOutputLine(string payload)
+    {
+        if (PrivateOutput.IsInPayload(payload)) return null;
+        var lines = Encoding.UTF8.GetString(OutputChunkParser.ReadUtf8Text(payload)).Split(['\r', '\n']);
+        return lines.Select(l => TruncateOrNull(l.Trim())).LastOrDefault(l => l is not null);
+    }
 
     private static string? TruncateOrNull(string text)
     {

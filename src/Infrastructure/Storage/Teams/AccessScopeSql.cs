@@ -10,8 +10,8 @@ internal static class AccessScopeSql
 {
     // The order prevents deadlocks between transactions that add the same scopes.
     private const string InsertSql = """
-        INSERT INTO access_scopes (tenant_id, scope_id, runbooks, targets, private_to)
-        SELECT * FROM unnest($1::text[], $2::bigint[], $3::text[], $4::text[], $5::text[]) ORDER BY 1, 2 ON CONFLICT DO NOTHING
+        INSERT INTO access_scopes (tenant_id, scope_id, runbooks, targets, private_to, has_private_output)
+        SELECT * FROM unnest($1::text[], $2::bigint[], $3::text[], $4::text[], $5::text[], $6::boolean[]) ORDER BY 1, 2 ON CONFLICT DO NOTHING
         """;
 
     internal static NpgsqlBatchCommand CreateInsertCommand(IReadOnlyList<(string Tenant, AccessScope Scope)> rows) => DatabaseExecutor.CreateCommand(
@@ -20,10 +20,15 @@ internal static class AccessScopeSql
         rows.Select(row => row.Scope.ComputeId()).ToArray(),
         rows.Select(row => string.Join('\n', row.Scope.Runbooks)).ToArray(),
         rows.Select(row => string.Join('\n', row.Scope.Targets)).ToArray(),
-        rows.Select(row => row.Scope.PrivateTo).ToArray());
+        rows.Select(row => row.Scope.PrivateTo).ToArray(),
+        rows.Select(row => row.Scope.HasPrivateOutput).ToArray());
 
     internal static AccessScope ReadScope(NpgsqlDataReader row, int column) =>
-        new(SplitLines(row.GetString(column)), SplitLines(row.GetString(column + 1))) { PrivateTo = row.GetStringOrNull(column + 2) };
+        new(SplitLines(row.GetString(column)), SplitLines(row.GetString(column + 1)))
+        {
+            PrivateTo = row.GetStringOrNull(column + 2),
+            HasPrivateOutput = row.GetBoolean(column + 3),
+        };
 
     /// <summary>
     /// Builds the condition for the parameter of <see cref="CreateParameter"/>. In this form, PostgreSQL hashes the IDs once and keeps the order

@@ -16,13 +16,13 @@ internal sealed class AccessStore(DatabaseExecutor database, StoredPlanCache pla
     private const int BackfillBatchSize = 500;
 
     private const string SelectByRunSql = """
-        SELECT s.session_id, s.plan_digest, a.runbooks, a.targets, a.private_to
+        SELECT s.session_id, s.plan_digest, a.runbooks, a.targets, a.private_to, a.has_private_output
         FROM execution_sessions s LEFT JOIN access_scopes a USING (tenant_id, scope_id)
         WHERE s.tenant_id = $1 AND s.session_id = ANY ($2)
         """;
 
     private const string SelectByOpenerSql = """
-        SELECT DISTINCT s.parent_id, CASE WHEN a.scope_id IS NULL THEN s.plan_digest END, a.runbooks, a.targets, a.private_to
+        SELECT DISTINCT s.parent_id, CASE WHEN a.scope_id IS NULL THEN s.plan_digest END, a.runbooks, a.targets, a.private_to, a.has_private_output
         FROM unnest($2::bigint[], $3::text[]) AS i (id, opener)
         JOIN execution_sessions s ON s.tenant_id = $1 AND s.parent_id = i.id AND s.requested_by = i.opener
         LEFT JOIN access_scopes a ON a.tenant_id = $1 AND a.scope_id = s.scope_id
@@ -30,8 +30,16 @@ internal sealed class AccessStore(DatabaseExecutor database, StoredPlanCache pla
 
     // Every transaction below the snapshot's minimum has ended, so the next query can start there.
     private const string SelectSinceSql = """
-        SELECT p.position, a.scope_id, a.runbooks, a.targets, a.private_to FROM (SELECT txid_snapshot_xmin(txid_current_snapshot()) AS position) p
+        SELECT p.position, a.scope_id, a.runbooks, a.targets, a.private_to, a.has_private_output
+        FROM (SELECT txid_snapshot_xmin(txid_current_snapshot()) AS position) p
         LEFT JOIN access_scopes a ON a.tenant_id = $1 AND a.transaction_id >= $2
+        """;
+
+    // Only the first event names the owner.
+    private const string SelectOwnSql = """
+        SELECT s.session_id FROM execution_sessions s
+        WHERE s.tenant_id = $1 AND s.session_id = ANY ($2) AND (s.requested_by = $3 OR $3 = (
+            SELECT e.payload ->> 'requested_by_owner' FROM execution_events e WHERE e.session_id = s.session_id AND e.event_id = 1))
         """;
 
     private const string SelectMissingSql = """
@@ -66,10 +74,13 @@ internal sealed class AccessStore(DatabaseExecutor database, StoredPlanCache pla
         TenantId tenant, long position, CancellationToken cancellationToken) =>
         database.QueryAsSystemAsync(DatabaseExecutor.CreateCommand(SelectSinceSql, tenant.Value, position), ReadNewScopesAsync, cancellationToken);
 
-    public Task<bool> HasPrivateScopesAsync(TenantId tenant, CancellationToken cancellationToken) => database.QueryAsSystemAsync(
-        DatabaseExecutor.CreateCommand("SELECT 1 FROM access_scopes WHERE tenant_id = $1 AND private_to IS NOT NULL LIMIT 1", tenant.Value),
-        (rows, token) => rows.ReadAsync(token),
-        cancellationToken);
+    public async Task<IReadOnlyList<SessionId>> ListOwnRunsAsync(
+        TenantId tenant, IEnumerable<SessionId> runs, string subject, CancellationToken cancellationToken) =>
+        await database.QueryAsTenantAsync(
+            tenant,
+            DatabaseExecutor.CreateCommand(SelectOwnSql, tenant.Value, runs.Select(run => run.Value).ToArray(), subject),
+            DatabaseExecutor.CreateListReader(row => new SessionId(row.GetInt64(0))),
+            cancellationToken);
 
     public async Task AddMissingScopesAsync(TenantId tenant, CancellationToken cancellationToken)
     {

@@ -163,16 +163,18 @@ internal sealed class RolloutRunner(
     }
 
     /// <summary>
-    /// Returns the failure detail, followed by the last line of standard error if the command exited with an unexpected code.
+    /// Returns the failure detail, followed by the last line of standard error if the command exited with an unexpected code. Viewers and
+    /// channels get the detail, so it never quotes private output.
     /// </summary>
-    private static string? FormatFailureDetail(StepExecutionResult result) =>
+    private string? FormatFailureDetail(StepExecutionResult result) =>
         result is { Reason: StepReason.ExitCode, Detail: { } detail }
+        && step.Planned is not { HasPrivateOutput: true }
         && result.StderrTail.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) is [.., var last]
             ? $"{detail}: {last}"
             : result.Detail;
 
     /// <summary>Returns the failure detail without a leading host name, for messages that already name the host.</summary>
-    private static string? FormatDetailWithoutHost(string host, StepExecutionResult result) =>
+    private string? FormatDetailWithoutHost(string host, StepExecutionResult result) =>
         FormatFailureDetail(result) is { } detail && detail.StartsWith(host + " ", StringComparison.Ordinal)
             ? detail[(host.Length + 1)..]
             : FormatFailureDetail(result);

@@ -31,6 +31,7 @@ internal sealed class EventSocketConnection(WebSocket socket, TimeProvider time,
     public async Task<EventSocketCloseReason> RelayEventsAsync(
         SessionFeed feed,
         SessionEventCursor cursor,
+        PrivateEventFilter filter,
         DateTimeOffset tokenExpiresAt,
         CancellationToken tokenRevoked,
         CancellationToken cancellationToken
@@ -45,7 +46,7 @@ internal sealed class EventSocketConnection(WebSocket socket, TimeProvider time,
         _receiveLoop = RunReceiveLoopAsync(receiveEndedCts);
         try
         {
-            return await RunSendLoopAsync(feed, cursor, linkedCts.Token);
+            return await RunSendLoopAsync(feed, cursor, filter, linkedCts.Token);
         }
         catch (OperationCanceledException) when (linkedCts.IsCancellationRequested)
         {
@@ -81,7 +82,8 @@ internal sealed class EventSocketConnection(WebSocket socket, TimeProvider time,
         }
     }
 
-    private async Task<EventSocketCloseReason> RunSendLoopAsync(SessionFeed feed, SessionEventCursor cursor, CancellationToken cancellationToken)
+    private async Task<EventSocketCloseReason> RunSendLoopAsync(
+        SessionFeed feed, SessionEventCursor cursor, PrivateEventFilter filter, CancellationToken cancellationToken)
     {
         long? liveBytes = null;
         long? behindSince = null;
@@ -89,14 +91,14 @@ internal sealed class EventSocketConnection(WebSocket socket, TimeProvider time,
         {
             var events = await cursor.ReadNextEventsAsync(cancellationToken);
             if (cursor.IsLive) liveBytes ??= feed.TotalBytes;
-            foreach (var item in events)
+            foreach (var item in await filter.ApplyAsync(events, cancellationToken))
             {
                 var sendTimestamp = time.GetTimestamp();
                 // Never cancel a send in progress: cancellation would abort the connection before the close code is sent.
                 await socket.SendAsync(item.Utf8, WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
                 onEventSent(item);
                 if (item.IsFinal) return EventSocketCloseReason.SessionFinished;
-                liveBytes += item.Utf8.Length;
+                liveBytes += item.FullSize;
                 cancellationToken.ThrowIfCancellationRequested();
                 behindSince = IsClientTooFarBehind(feed, item.Id, liveBytes) ? behindSince ?? sendTimestamp : null;
                 if (behindSince is null || time.GetElapsedTime(behindSince.Value) < SlowClientTimeout) continue;

@@ -24,6 +24,7 @@ internal sealed class EventSocketHandler(
     DeniedRequestAuditor audit,
     ServiceAccountAuthorizer accountLimits,
     RunAuthorizer access,
+    RunPrivacy privacy,
     ISessionReader reader,
     SessionFeedService feeds,
     ApiSettings settings,
@@ -114,7 +115,8 @@ internal sealed class EventSocketHandler(
             using var tokenWatch = tokenValidator.WatchToken(caller);
             var cursor = new SessionEventCursor(lease.Feed, reader, time, lastEventId);
             using var rejected = CancellationTokenSource.CreateLinkedTokenSource(tokenWatch.Rejected);
-            var relay = connection.RelayEventsAsync(lease.Feed, cursor, caller.TokenExpiresAt, rejected.Token, lifetime.ApplicationStopping);
+            var filter = new PrivateEventFilter(privacy, caller.Actor, head.SessionId, time);
+            var relay = connection.RelayEventsAsync(lease.Feed, cursor, filter, caller.TokenExpiresAt, rejected.Token, lifetime.ApplicationStopping);
             if (await IsAccessLostAsync(relay, caller.Actor, head.SessionId)) await rejected.CancelAsync();
             return await relay;
         }

@@ -55,7 +55,7 @@ internal sealed class NewSessionStreamer(
         var caller = AuthenticatedCaller.FromContext(context);
         if (caller.TokenExpiresAt - wallClock.Time.GetUtcNow() < StreamLifetime) return;
         if (!(await authorization.AuthorizeAsync(caller.ToPrincipal(), AccessPolicies.Read)).Succeeded) return;
-        // A private run is always visible to its requester, so only the access list can hide this one.
+        // A requester always gets a private run and private output, so only the access list can hide anything.
         if (access.IsLimited(caller.Actor) && !await access.CanViewAsync(caller.Actor, view.SessionId, context.RequestAborted)) return;
 
         using var tokenWatch = tokens.WatchToken(caller);

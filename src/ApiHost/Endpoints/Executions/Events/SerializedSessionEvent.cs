@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Encodings.Web;
+using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
@@ -21,6 +22,12 @@ internal sealed record SerializedSessionEvent(long Id, byte[] Utf8, bool IsFinal
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _buffer;
 
+    /// <summary>Whether the event has private output.</summary>
+    public bool IsPrivate { get; private init; }
+
+    /// <summary>The size that the feed counts, also after the output has been withheld.</summary>
+    public int FullSize { get; } = Utf8.Length;
+
     public static SerializedSessionEvent FromStoredEvent(StoredEvent stored, SessionHead head)
     {
         var buffer = _buffer ??= new ArrayBufferWriter<byte>(4096);
@@ -32,11 +39,25 @@ internal sealed record SerializedSessionEvent(long Id, byte[] Utf8, bool IsFinal
             buffer.WrittenSpan.ToArray(),
             EventTypes.IsTerminalEvent(stored.EventType),
             stored.CreatedAt,
-            GetEventKind(stored.EventType)
-        );
+            GetEventKind(stored.EventType))
+        {
+            IsPrivate = stored.EventType == EventTypes.StepOutput && PrivateOutput.IsInPayload(stored.Payload),
+        };
         if (buffer.Capacity > 1 << 20)
             _buffer = null;
         return serialized;
+    }
+
+    /// <summary>Returns the event without its private output. It keeps its ID, because clients expect no gaps.</summary>
+    public SerializedSessionEvent Withhold()
+    {
+        if (!IsPrivate) return this;
+        var envelope = JsonNode.Parse(Utf8)!;
+        var payload = envelope["payload"]!;
+        var isFirst = (long)payload["offset"]! == 0 && (string?)payload["chunk_type"] != "status";
+        payload["chunk_type"] = "status";
+        payload["data"] = isFirst ? PrivateOutput.Notice + "\n" : "";
+        return this with { Utf8 = Encoding.UTF8.GetBytes(envelope.ToJsonString()) };
     }
 
     private static string GetEventKind(string eventType) =>

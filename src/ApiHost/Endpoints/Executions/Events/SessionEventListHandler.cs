@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.Journal;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
@@ -7,7 +8,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>Handles <c>GET /api/v1/executions/{id}/events</c>. Returns a page of stored events and supports long polling.</summary>
 internal sealed class SessionEventListHandler(
-    ISessionReader reader, RequestSessionResolver sessionResolver, SessionFeedService feeds, TimeProvider time)
+    ISessionReader reader, RequestSessionResolver sessionResolver, SessionFeedService feeds, RunPrivacy privacy, TimeProvider time)
 {
     private const int DefaultLimit = 200;
     private const int MaxLimit = 1000;
@@ -39,22 +40,17 @@ internal sealed class SessionEventListHandler(
         var next = events.Length > 0 ? events[^1].EventId : since;
         var lastEventId = Math.Max(head.LastEventSeq, events.Length > 0 ? next : 0);
         var isEnd = events.Length > 0 ? EventTypes.IsTerminalEvent(events[^1].EventType) : head.Ended && since >= head.LastEventSeq;
-        await ApiResponseWriter.WriteJsonAsync(
-            context, StatusCodes.Status200OK, json => WriteEventPage(json, head, events, next, lastEventId, isEnd));
+        var filter = new PrivateEventFilter(privacy, AuthenticatedCaller.FromContext(context).Actor, head.SessionId, time);
+        var serialized = events.Select(stored => SerializedSessionEvent.FromStoredEvent(stored, head)).ToList();
+        var shown = await filter.ApplyAsync(serialized, context.RequestAborted);
+        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json => WriteEventPage(json, shown, next, lastEventId, isEnd));
     }
 
-    private static void WriteEventPage(
-        Utf8JsonWriter json,
-        SessionHead head,
-        System.Collections.Immutable.ImmutableArray<StoredEvent> events,
-        long next,
-        long lastEventId,
-        bool isEnd
-    )
+    private static void WriteEventPage(Utf8JsonWriter json, IReadOnlyList<SerializedSessionEvent> events, long next, long lastEventId, bool isEnd)
     {
         json.WriteStartObject();
         json.WriteStartArray("events");
-        foreach (var stored in events) json.WriteRawValue(SerializedSessionEvent.FromStoredEvent(stored, head).Utf8, skipInputValidation: true);
+        foreach (var item in events) json.WriteRawValue(item.Utf8, skipInputValidation: true);
         json.WriteEndArray();
         json.WriteNumber("next", next);
         json.WriteNumber("last_event_seq", lastEventId);

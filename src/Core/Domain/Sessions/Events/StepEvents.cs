@@ -63,6 +63,13 @@ internal sealed record StepOutput : SessionEvent
     /// <summary>The host that produced the output, if the step runs on remote hosts.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Host { get; init; }
+
+    /// <summary>
+    /// True if the output is private. Callers who may not read it get <c>status</c> chunks instead, of which the first has a notice and the
+    /// others are empty.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPrivate { get; init; }
 }
 
 /// <summary>Recorded when a step's state changes on one or more of the hosts that it runs on.</summary>

@@ -82,6 +82,7 @@ internal static partial class SessionMachine
             IsRollback = execution.Key.IsRollback,
             Offset = execution.Bytes,
             Host = host,
+            IsPrivate = turn.Session.Plan.Steps[execution.Key.Step - 1].HasPrivateOutput,
         });
     }
 

@@ -62,6 +62,8 @@ public static class StepViewBuilder
             Undo = planned.Undo,
             Database = planned.Database,
             Target = planned.Target?.ToReference(),
+            HasPrivateOutput = planned.HasPrivateOutput,
+            HasPrivateFiles = planned.HasPrivateFiles,
             Fields = PlannedStepFields.GetDisplayValues(planned),
         };
 
