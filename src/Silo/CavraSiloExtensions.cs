@@ -228,6 +228,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.Confirmations);
         services.AddStore(s => s.AdminTenant);
         services.AddStore(s => s.NamedAdmins);
+        services.AddStore(s => s.EntraSubjects);
         services.AddStore<IEmergencyLoginStore>(s => new EmergencyLoginStore(s));
         services.AddStore<IAgentTokenStore>(s => new AgentTokenStore(s));
         services.AddStore<IProviderKeyStore>(s => new ProviderKeyStore(s));

@@ -101,8 +101,11 @@ internal sealed record ApiSettings : ServerSettings
     /// <summary>The client IDs that users' AI agents use at the identity provider. Empty if AI agents cannot sign in.</summary>
     public ImmutableArray<string> AiAgentClientIds { get; init; } = [];
 
-    /// <summary>Whether only the console's and the CLI's clients at the identity provider stand for people.</summary>
+    /// <summary>Whether only the console, the CLI and <see cref="PersonClientIds"/> stand for people.</summary>
     public bool AreUnlistedClientsAiAgents { get; init; }
+
+    /// <summary>The further clients at the identity provider that people use themselves.</summary>
+    public ImmutableArray<string> PersonClientIds { get; init; } = [];
 
     /// <summary>The scopes that AI agents request from the identity provider.</summary>
     public string AiAgentScope { get; init; } = "";
@@ -188,6 +191,7 @@ internal sealed record ApiSettings : ServerSettings
             CliLogin = CliLoginSettings.FromConfiguration(configuration),
             AiAgentClientIds = [.. ReadListSetting(configuration, HostSettings.AiAgentClientIds)],
             AreUnlistedClientsAiAgents = HostSettings.UnlistedClientsAreAiAgents.GetValue(configuration),
+            PersonClientIds = [.. ReadListSetting(configuration, HostSettings.PersonClientIds)],
             AiAgentScope = HostSettings.AiAgentScope.GetText(configuration)!,
             PublicUrl = SiloSettingTable.PublicUrl.GetText(configuration)?.TrimEnd('/'),
             AllowRemoteDevelopmentTokens = HostSettings.AllowRemoteDevelopmentTokens.GetValue(configuration),

@@ -68,7 +68,9 @@ internal static class HostSettings
     public static readonly Setting AiAgentClientIds = new("AGENTS:CLIENTS", "", "comma-separated client IDs",
         "OAuth client IDs that AI agents use to sign in on behalf of users (docs/guides/ai-agents.md).");
     public static readonly Setting<bool> UnlistedClientsAreAiAgents = Setting.DefineBoolean("AGENTS:UNLISTED_CLIENTS",
-        "Treats every OAuth client other than the console and the CLI as an AI agent.");
+        "Treats every OAuth client other than the console, the CLI and those in CAVRA_PERSON_CLIENTS as an AI agent.", defaultValue: true);
+    public static readonly Setting PersonClientIds = new("PERSON_CLIENTS", "", "comma-separated client IDs",
+        "OAuth clients other than the console and the CLI that people use themselves, and that can therefore approve.");
     public static readonly Setting AiAgentScope = new("AGENTS:SCOPE", "openid", "space-separated scopes",
         "Scopes that AI agents request from the identity provider.");
     public static readonly Setting<int> RateLimit = Setting.DefineInteger("API:RATE_LIMIT", 500, 1, 1_000_000,

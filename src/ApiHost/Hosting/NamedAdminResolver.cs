@@ -38,9 +38,12 @@ internal sealed class NamedAdminResolver(ApiSettings settings, NamedAdminStore s
         // If the provider verifies addresses, an address never matches a user name, which people may be able to choose freely.
         if (name.Contains('@', StringComparison.Ordinal) && claims.TryGetProperty("email_verified", out var verified))
             return verified.ValueKind == JsonValueKind.True && HasValue("email");
+        if (settings.Claims.SubjectClaim == EntraSubjectResolver.ObjectIdClaim && IsName(EntraSubjectResolver.ReadUserName(claims))) return true;
         return settings.Claims.SubjectClaim is not ("email" or "sub") && HasValue(settings.Claims.SubjectClaim);
 
-        bool HasValue(string claim) => ReadText(claims, claim) is { } value && (value == name || Ascii.EqualsIgnoreCase(value, name));
+        bool HasValue(string claim) => IsName(ReadText(claims, claim));
+
+        bool IsName(string? value) => value is not null && (value == name || Ascii.EqualsIgnoreCase(value, name));
     }
 
     private static string? ReadText(JsonElement claims, string path) =>

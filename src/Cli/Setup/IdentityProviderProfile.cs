@@ -82,7 +82,8 @@ internal sealed record IdentityProviderProfile(string Kind, string Issuer, strin
             },
             ["CAVRA_CLAIMS__SUBJECT"] = Kind switch
             {
-                "entra" or "keycloak" => "preferred_username",
+                "entra" => "oid",
+                "keycloak" => "preferred_username",
                 _ when Kind == "generic" || IsCustomOktaServer => "sub",
                 _ => "email",
             },

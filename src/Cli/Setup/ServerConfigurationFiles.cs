@@ -7,6 +7,7 @@ namespace Cavra.Actors.Cli.Setup;
 /// <summary>Reads the files in <c>/etc/cavra</c> and merges the answers into them. Nothing is written before a save method is called.</summary>
 internal sealed class ServerConfigurationFiles
 {
+    private const string SubjectSetting = "CAVRA_CLAIMS__SUBJECT";
     private const string ClusterSection = "Cluster";
     private const UnixFileMode SecretMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
     private const UnixFileMode PublicMode = SecretMode | UnixFileMode.OtherRead;
@@ -191,7 +192,6 @@ internal sealed class ServerConfigurationFiles
     private void ApplyNewServerDefaults(SetupAnswers answers)
     {
         Host["CAVRA_API__WORKER_ENROLLMENT"] ??= "true";
-        Host["CAVRA_AGENTS__UNLISTED_CLIENTS"] ??= "true";
         Host["CAVRA_ADMINS_ARE_AUDITORS"] ??= "true";
         if (answers.Provider is null) Host["CAVRA_BUILT_IN_ACCOUNTS"] = "true";
     }
@@ -232,9 +232,12 @@ internal sealed class ServerConfigurationFiles
         return kept;
     }
 
-    private static Dictionary<string, string?> DeriveSettings(ProviderAnswers provider, string tenant)
+    private Dictionary<string, string?> DeriveSettings(ProviderAnswers provider, string tenant)
     {
         var derived = provider.Profile.GetSettings(provider.ClientId, provider.CliClientId);
+        // On-call schedules and accounts can already name people who have not signed in yet.
+        if (provider.Profile.Kind == "entra" && Host["CAVRA_ISSUER"] == provider.Profile.Issuer && Host[SubjectSetting] == "preferred_username")
+            derived[SubjectSetting] = Host[SubjectSetting];
         derived["CAVRA_JWKS"] = provider.Profile.JwksUrl;
         // No provider sends this claim unasked, so all users land in the tenant that has the workers and the policy.
         derived["CAVRA_CLAIMS__TENANT"] = "cavra_tenant";

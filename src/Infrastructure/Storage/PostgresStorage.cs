@@ -217,6 +217,8 @@ public sealed partial class PostgresStorage : IAsyncDisposable
 
     public NamedAdminStore NamedAdmins => new(Database);
 
+    public EntraSubjectStore EntraSubjects => new(this);
+
     /// <summary>Tracks the format level that each server and worker supports.</summary>
     public FormatLevelStore FormatLevels { get; }
 

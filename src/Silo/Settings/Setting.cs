@@ -66,8 +66,8 @@ public record Setting(string Key, string Default, string Bounds, string Meaning)
             : throw setting.CreateInvalidValueException(text));
 
     /// <summary>Defines a Boolean setting that defaults to false.</summary>
-    public static Setting<bool> DefineBoolean(string key, string description) =>
-        new(key, "false", "true or false", description,
+    public static Setting<bool> DefineBoolean(string key, string description, bool defaultValue = false) =>
+        new(key, defaultValue ? "true" : "false", "true or false", description,
             (setting, text) => bool.TryParse(text, out var flag) ? flag : throw setting.CreateInvalidValueException(text));
 
     /// <summary>Defines a setting whose value is the lowercase name of an enum member.</summary>

@@ -9,7 +9,7 @@ internal static class SharedSettings
     private static readonly string[] Keys =
     [
         "PUBLIC_URL", "ISSUER", "JWKS", "AUDIENCE", "BUILT_IN_ACCOUNTS", "ADMIN_TENANT", "ADMINS", "ADMINS_ARE_AUDITORS", "CLAIMS", "CONSOLE:CLIENT_ID",
-        "CLI:CLIENT_ID", "AGENTS", "API:WORKER_ENROLLMENT", "POLICY:DATA", "OPA:URL", "VAULT:ADDRESS", "SAVED_COPIES", "TRIAL",
+        "CLI:CLIENT_ID", "AGENTS", "PERSON_CLIENTS", "API:WORKER_ENROLLMENT", "POLICY:DATA", "OPA:URL", "VAULT:ADDRESS", "SAVED_COPIES", "TRIAL",
     ];
 
     /// <summary>Returns a digest by variable name, because a URL can contain a password.</summary>

@@ -50,13 +50,9 @@ public sealed class InstalledServerTests : IDisposable
     [Fact]
     public async Task NamedAdmins_FirstSignIn_BindsSubjectAndFindsInitialPreset()
     {
-        var (key, jwks) = (_key.ExportParameters(includePrivateParameters: false), Path.Combine(_folder, "jwks.json"));
-        File.WriteAllText(jwks, $$"""
-            {"keys":[{"kty":"RSA","use":"sig","kid":"k1","n":"{{Base64Url.EncodeToString(key.Modulus)}}","e":"{{Base64Url.EncodeToString(key.Exponent)}}"}]}
-            """);
         await using var host = await TestApiServer.StartAsync(new()
         {
-            ["JWKS"] = jwks,
+            ["JWKS"] = WriteJwks(),
             ["ISSUER"] = Issuer,
             ["CLAIMS:SUBJECT"] = "name",
             ["CLAIMS:DEFAULT_TENANT"] = "acme",
@@ -65,7 +61,7 @@ public sealed class InstalledServerTests : IDisposable
             ["INITIAL_PRESET"] = "team",
             ["ADMINS_ARE_AUDITORS"] = "true",
             ["CLI:CLIENT_ID"] = "cli",
-            ["AGENTS:UNLISTED_CLIENTS"] = "true",
+            ["PERSON_CLIENTS"] = "portal",
         });
         (string Claims, bool IsAdmin)[] signIns =
         [
@@ -95,8 +91,48 @@ public sealed class InstalledServerTests : IDisposable
         var vote = new { step_number = 1, approved = true };
         (await person.GetAsync("/api/v1/audit")).Status.ShouldBe(200);
         (await person.PostAsync("/api/v1/executions/1/approve", vote)).Status.ShouldBe(404);
-        (await unlisted.PostAsync("/api/v1/executions/1/approve", vote)).ShouldBeProblem(403, "person_required");
+        (await unlisted.PostAsync("/api/v1/executions/1/approve", vote)).ShouldBeProblem(403, "person_required")
+            ["detail"].GetString().ShouldMention("self-registered ... CAVRA_PERSON_CLIENTS");
+        var listed = host.CreateClient(CreateToken("'sub':'s-bob','name':'bob','azp':'portal'"));
+        (await listed.PostAsync("/api/v1/executions/1/approve", vote)).Status.ShouldBe(404);
+        var idToken = host.CreateClient(CreateToken("'sub':'s-bob','name':'bob','at_hash':'x'"));
+        (await idToken.PostAsync("/api/v1/executions/1/approve", vote)).ShouldBeProblem(403, "person_required");
         (await person.GetAsync("/api/v1/diagnostics"))["checks"].ToString().ShouldNotContain("CAVRA_AGENTS__UNLISTED_CLIENTS");
+    }
+
+    [Theory]
+    [InlineData("oid", "id-new")]
+    [InlineData("preferred_username", "new@contoso.example")]
+    public async Task Entra_RenameOrSwitchOfClaim_KeepsEachPersonsSubject(string claim, string newcomer)
+    {
+        await using var host = await TestApiServer.StartAsync(new()
+        {
+            ["JWKS"] = WriteJwks(),
+            ["ISSUER"] = Issuer,
+            ["CLAIMS:SUBJECT"] = claim,
+            ["CLAIMS:DEFAULT_TENANT"] = "acme",
+            ["ADMIN_TENANT"] = "acme",
+            ["ADMINS"] = "New@contoso.example",
+        });
+        await host.QueryScalarAsync(
+            "INSERT INTO directory_subjects (tenant_id, subject, roles, seen_at) VALUES ('acme', 'ann@contoso.example', '{}', now()) RETURNING subject");
+        (string Id, string Name, string Subject)[] signIns =
+        [
+            ("id-ann", "ann", "ann@contoso.example"),
+            ("id-ann", "ann.renamed", "ann@contoso.example"),
+            ("id-successor", "ann", "id-successor"),
+            ("id-new", "new", newcomer),
+        ];
+
+        foreach (var (id, name, subject) in signIns)
+            (await SignIn(id, name).GetAsync("/api/v1/me"))["subject"].GetString().ShouldBe(subject);
+
+        (await SignIn("id-new", "new").GetAsync("/api/v1/policy/preset")).Status.ShouldBe(200);
+        (await host.QueryScalarAsync("SELECT string_agg(name, ',') FROM person_names WHERE subject = 'ann@contoso.example'"))
+            .ShouldBe("ann.renamed@contoso.example");
+
+        TestApiClient SignIn(string id, string name) =>
+            host.CreateClient(CreateToken($"'sub':'s-{id}','tid':'t','oid':'{id}','preferred_username':'{name}@contoso.example','roles':['viewer']"));
     }
 
     [Theory]
@@ -128,6 +164,15 @@ public sealed class InstalledServerTests : IDisposable
         using var http = new HttpClient(handler);
         using var response = await http.GetAsync(new Uri(url), TestContext.Current.CancellationToken);
         return response.StatusCode;
+    }
+
+    private string WriteJwks()
+    {
+        var (key, jwks) = (_key.ExportParameters(includePrivateParameters: false), Path.Combine(_folder, "jwks.json"));
+        File.WriteAllText(jwks, $$"""
+            {"keys":[{"kty":"RSA","use":"sig","kid":"k1","n":"{{Base64Url.EncodeToString(key.Modulus)}}","e":"{{Base64Url.EncodeToString(key.Exponent)}}"}]}
+            """);
+        return jwks;
     }
 
     private string CreateToken(string claims)

@@ -110,6 +110,7 @@ public sealed class AiAgentSignInTests : IAsyncLifetime
         ["JWKS"] = _issuer.Address + "/jwks",
         ["ISSUER"] = _issuer.Address,
         ["AGENTS:CLIENTS"] = OAuthClientId,
+        ["AGENTS:UNLISTED_CLIENTS"] = "false",
     });
 
     private static Task<McpClient> ConnectWithOAuthAsync(TestApiServer host, HttpClient http, Action<string> onToken) =>

@@ -46,7 +46,7 @@ public sealed class SetupAnswerTests : IAsyncLifetime
 
         (Host["CAVRA_PUBLIC_URL"], Host["CAVRA_ISSUER"]).ShouldBe(("https://cavra.test:9443", _issuer.Address));
         (Host["CAVRA_ADMINS"], Host["CAVRA_AGENT_TLS__NAMES"]).ShouldBe(("ann@example.com,bob", "cavra.test"));
-        (Host["CAVRA_AGENTS__UNLISTED_CLIENTS"], Host["CAVRA_ADMINS_ARE_AUDITORS"], Host["CAVRA_BUILT_IN_ACCOUNTS"]).ShouldBe(("true", "true", null));
+        (Host["CAVRA_ADMINS_ARE_AUDITORS"], Host["CAVRA_BUILT_IN_ACCOUNTS"]).ShouldBe(("true", null));
         Host.ToString().ShouldStartWith("# A comment\n");
         File.ReadAllText(Host["CAVRA_CONSOLE__CLIENT_SECRET_FILE"]!).ShouldBe("s3cret");
         ServerCertificateBundle.FindProblem(File.ReadAllText(Host["CAVRA_API_TLS__KEY"]!), "cavra.test", DateTimeOffset.UtcNow).ShouldBeNull();
@@ -115,6 +115,18 @@ public sealed class SetupAnswerTests : IAsyncLifetime
 
         var files = new ServerConfigurationFiles(Folder, _ => Task.CompletedTask);
         (files.Host["CAVRA_PUBLIC_URL"], files.HostName, files.HttpsPort).ShouldBe(("https://tools.test/cavra", "cavra.test", 9443));
+    }
+
+    [Theory]
+    [InlineData(null, "oid")]
+    [InlineData("keycloak", "preferred_username")]
+    public async Task Save_Entra_UsesObjectIdUnlessSetupChoseUserNamesBefore(string? earlierProvider, string claim)
+    {
+        if (earlierProvider is not null) await SaveAsync($"{Complete} --provider {earlierProvider}");
+
+        await SaveAsync($"{Complete} --provider entra --client-id web --cli-client-id cli");
+
+        Host["CAVRA_CLAIMS__SUBJECT"].ShouldBe(claim);
     }
 
     [Fact]
@@ -200,7 +212,7 @@ public sealed class SetupAnswerTests : IAsyncLifetime
 
         Host["CAVRA_AUDIENCE"].ShouldBe("mine");
         Host["CAVRA_API__WORKER_ENROLLMENT"].ShouldBeNull();
-        (Host["CAVRA_BUILT_IN_ACCOUNTS"] ?? Host["CAVRA_AGENTS__UNLISTED_CLIENTS"] ?? Host["CAVRA_ADMINS_ARE_AUDITORS"]).ShouldBeNull();
+        (Host["CAVRA_BUILT_IN_ACCOUNTS"] ?? Host["CAVRA_ADMINS_ARE_AUDITORS"]).ShouldBeNull();
         Host["CAVRA_CLAIMS__TENANT"].ShouldBeNull();
         Host["CAVRA_CLAIMS__DEFAULT_TENANT"].ShouldBeNull();
     }

@@ -44,7 +44,7 @@ internal sealed class ServerDiagnostics(
         checks.AddRange(await CheckInstallationAsync(cancellationToken));
         if (settings is { Jwks: not null, AreUnlistedClientsAiAgents: false })
             checks.Add(new("ai_agents", DiagnosticStatus.Warning, "any OAuth client that is not a listed agent counts as a person, and can approve",
-                _service.Set("CAVRA_AGENTS__UNLISTED_CLIENTS=true", SettingsFile) + "  # if people use only the console and the CLI"));
+                _service.Set("CAVRA_AGENTS__UNLISTED_CLIENTS=true", SettingsFile) + "  # and list other clients of people in CAVRA_PERSON_CLIENTS"));
         var gauges = ReadGauges();
         foreach (var ((_, subject), remaining) in gauges.Where(g => g.Key.Name == ExpiryGauge && !hiddenWorkers.Contains(g.Key.Subject)))
         {

@@ -21,10 +21,10 @@ internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts,
 
     public async Task HandleAsync(AuthorizationHandlerContext context)
     {
-        if (context.User.FindCaller()?.Actor is not { } actor)
+        if (context.User.FindCaller() is not { Actor: var actor } caller)
             return;
         var denial = CheckEmergencyScope(context, actor)
-            ?? CheckCallerKind(context.Requirements, actor)
+            ?? CheckCallerKind(context.Requirements, caller)
             ?? await CheckRolesAsync(context.Requirements, actor);
         if (denial is not null)
         {
@@ -46,8 +46,9 @@ internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts,
         return new(this, ApiError.EmergencyLoginLimited, "An emergency login can only read, and start, control and approve runs.");
     }
 
-    private AccessDeniedReason? CheckCallerKind(IEnumerable<IAuthorizationRequirement> requirements, Actor actor)
+    private AccessDeniedReason? CheckCallerKind(IEnumerable<IAuthorizationRequirement> requirements, AuthenticatedCaller caller)
     {
+        var actor = caller.Actor;
         // Check here whether AI agents are stopped. A tool call can use a person's own token, which still passes authentication while AI
         // agents are stopped.
         var isToolCall = requirements.Any(requirement => requirement is ToolCallRequirement);
@@ -57,8 +58,12 @@ internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts,
         if (!(isToolCall || actor.IsProgram) || !requirements.Any(requirement => requirement is HumanCallerRequirement)) return null;
         return new(this, ApiError.PersonRequired, isToolCall
             ? "This action requires a person. An AI agent cannot perform it on a person's behalf."
-            : "This action requires a person. Service accounts and AI agents cannot perform it, regardless of their roles.");
+            : "This action requires a person. Service accounts and AI agents cannot perform it, regardless of their roles." + ExplainClient(caller));
     }
+
+    private static string ExplainClient(AuthenticatedCaller caller) => caller is { ClientId: { } client, SignInId: null }
+        ? $" The OAuth client {client} counts as an AI agent. If people use it themselves, an admin can list it in CAVRA_PERSON_CLIENTS."
+        : "";
 
     private async ValueTask<AccessDeniedReason?> CheckRolesAsync(IEnumerable<IAuthorizationRequirement> requirements, Actor actor)
     {

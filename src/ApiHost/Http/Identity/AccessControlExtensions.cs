@@ -45,9 +45,12 @@ internal static class AccessControlExtensions
         { GetStore = s.GetRequiredService<IProviderKeyStore> })
         .AddSingleton(s => new TokenClaimsValidator(settings.Issuer, settings.Audiences, settings.Claims, GetWallClock(s), settings.AiAgentClientIds)
         {
-            PersonClientIds = settings.AreUnlistedClientsAiAgents ? [settings.ConsoleClientId, settings.CliLogin?.ClientId] : null,
+            PersonClientIds = settings.AreUnlistedClientsAiAgents
+                ? [settings.ConsoleClientId, settings.CliLogin?.ClientId, .. settings.PersonClientIds]
+                : null,
         })
         .AddSingleton<NamedAdminResolver>()
+        .AddSingleton<EntraSubjectResolver>()
         .AddSingleton<ProviderLinkResolver>()
         .AddSingleton<JwtVerifier>()
         .AddSingleton<AccountTokenValidator>()

@@ -8,7 +8,8 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// Verifies JWTs. A token must be signed with ES256 or RS256 by a key that the issuer publishes, and must not have duplicate JSON
 /// properties. Encrypted tokens are not supported, and keys that a token embeds or links to are ignored.
 /// </summary>
-internal sealed class JwtVerifier(JwksKeyCache keys, TokenClaimsValidator claims, NamedAdminResolver? admins = null)
+internal sealed class JwtVerifier(
+    JwksKeyCache keys, TokenClaimsValidator claims, NamedAdminResolver? admins = null, EntraSubjectResolver? entraSubjects = null)
 {
     /// <summary>
     /// The maximum token length, which is enough for a user in a few hundred groups. All headers of a request share a 64 KiB limit.
@@ -46,9 +47,10 @@ internal sealed class JwtVerifier(JwksKeyCache keys, TokenClaimsValidator claims
         if (result.Exception is SecurityTokenInvalidSignatureException) return CreateRejection("signature", "is invalid");
         using var payload = ParseJwtSegment(token.EncodedPayload);
         var verdict = claims.ValidateClaims(payload.RootElement, result) with { ProviderSubject = token.Subject };
-        return admins is null || verdict.Actor is null
-            ? verdict
-            : verdict with { Actor = await admins.AddRolesAsync(verdict.Actor, payload.RootElement, cancellationToken) };
+        if (verdict.Actor is not { } actor) return verdict;
+        if (entraSubjects is not null) actor = await entraSubjects.ResolveAsync(actor, payload.RootElement, cancellationToken);
+        if (admins is not null) actor = await admins.AddRolesAsync(actor, payload.RootElement, cancellationToken);
+        return verdict with { Actor = actor };
     }
 
     // Reject duplicate properties. The JWT library uses the last duplicate, but another parser of the same token might use the first.

@@ -77,16 +77,28 @@ internal sealed class TokenClaimsValidator(
         if (owner is not null && ServiceAccountRules.IsReservedSubject(owner))
             return CreateClaimFailure("owner", FormatReservedNameError(claims, "owner"));
         if (owner == subject) owner = null;
-        var client = ClientIdClaims.Select(c => ReadNameClaim(claims, c)).FirstOrDefault(c => c is not null);
+        var client = ClientIdClaims.Select(c => ReadNameClaim(claims, c)).FirstOrDefault(c => c is not null) ?? FindAudienceClient(claims);
         var actor = new Actor { Subject = subject, Tenant = new TenantId(tenant), Roles = roles, Owner = owner };
         if (client is not null && IsAiAgentClient(client))
             actor = actor with { Source = SessionSource.Agent, Agent = client };
         return new TokenClaimsResult(actor with { DisplayName = ReadDisplayName(claims, subject) }, expires, null) { ClientId = client };
     }
 
+    // An ID token can name its client only in `aud`. The audience of an access token is this API, which says nothing about the client.
+    private string? FindAudienceClient(JsonElement claims)
+    {
+        var audience = claims.GetProperty("aud");
+        var names = (audience.ValueKind == JsonValueKind.Array ? audience.EnumerateArray().ToList() : [audience]).ConvertAll(name => name.ToString());
+        if (names.Find(IsListedAiAgent) is { } agent) return agent;
+        var isIdToken = claims.TryGetProperty("nonce", out _) || claims.TryGetProperty("at_hash", out _);
+        return isIdToken && names is [var only] ? only : null;
+    }
+
+    private bool IsListedAiAgent(string client) => !aiAgentClientIds.IsDefault && aiAgentClientIds.Contains(client);
+
     private bool IsAiAgentClient(string client)
     {
-        if (!aiAgentClientIds.IsDefault && aiAgentClientIds.Contains(client)) return true;
+        if (IsListedAiAgent(client)) return true;
         return PersonClientIds is not null && !PersonClientIds.Contains(client, StringComparer.Ordinal);
     }
 
@@ -147,7 +159,7 @@ internal sealed class TokenClaimsValidator(
         bool IsUseful(string name) => name != subject && PersonNameBook.IsValidName(name);
     }
 
-    private static string? ReadNameClaim(JsonElement claims, string path) =>
+    internal static string? ReadNameClaim(JsonElement claims, string path) =>
         TokenClaimMapping.FindClaim(claims, path) is { ValueKind: JsonValueKind.String } value
             && value.GetString() is { Length: > 0 and <= MaxNameLength } text
             && !text.Any(char.IsControl) && text.Trim() == text ? text : null;
