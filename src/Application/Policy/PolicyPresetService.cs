@@ -37,8 +37,10 @@ public sealed class PolicyPresetService(
     {
         var canChooseAlone = await CanChooseAloneAsync(author.Actor, cancellationToken);
         var active = await GetActivePolicyAsync(author.Actor.Tenant, cancellationToken);
-        var change = PresetSwitcher.Switch(active, preset, clusterFormat.Level);
-        var isActive = active.Preset is null ? PresetDescriber.GetPreset(active) == preset : change.Policy?.Text == active.Text;
+        var change = PresetSwitcher.Switch(active, preset);
+        var isActive = active.Preset is null
+            ? PresetDescriber.GetPreset(active) == preset
+            : change.Policy?.DecisionRevision == active.DecisionRevision;
         // In a new tenant, choosing strict is recorded too, so that no admin can choose team alone afterward.
         if (!canChooseAlone && isActive) return new(new(preset, PresetChoiceState.Unchanged, null));
         if (policy.FilePath is not null && active.Preset == preset) return new(new(preset, PresetChoiceState.Unchanged, null));

@@ -33,8 +33,8 @@ public sealed class PolicyProposalService(
     public async Task<EditResult<PolicyProposal>> ProposePolicyAsync(
         ChangeAuthor author, PolicyData proposed, string reason, CancellationToken cancellationToken)
     {
-        if (proposed.Revision == policy.GetForTenant(author.Actor.Tenant).Revision) return EditResult<PolicyProposal>.ForInvalidField("data",
-            "is identical to the active policy");
+        if (proposed.DecisionRevision == policy.GetForTenant(author.Actor.Tenant).DecisionRevision)
+            return EditResult<PolicyProposal>.ForInvalidField("data", "is identical to the active policy");
         var refusal = RefuseIfPolicyIsInFile();
         if (refusal is not null) return new(null, refusal);
         var proposal = await proposer.CreateProposalAsync(author.Actor, proposed, reason, author.TraceId, skipIfDeclined: false, cancellationToken);

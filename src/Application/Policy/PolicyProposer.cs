@@ -45,7 +45,7 @@ public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, Pol
     /// <summary>Builds an open proposal without saving it.</summary>
     internal PolicyProposal BuildProposal(Actor actor, PolicyData proposed, PolicyData current, string reason)
     {
-        var preset = proposed.Preset == current.Preset ? null : proposed.Preset;
+        var effects = PresetDescriber.DescribeChange(current, proposed);
         return new()
         {
             ProposalId = "pol-" + RandomNumberGenerator.GetHexString(12, lowercase: true),
@@ -55,8 +55,8 @@ public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, Pol
             ProposedAt = time.GetUtcNow(),
             Revision = proposed.Revision,
             Replaces = current.Revision,
-            Preset = preset,
-            Effects = preset is null ? null : [.. PresetDescriber.Describe(preset), .. PresetSwitcher.DescribeOtherEffects(current, proposed)],
+            Preset = proposed.Preset == current.Preset ? null : proposed.Preset,
+            Effects = effects.IsEmpty ? null : effects,
             Data = proposed.Text,
             Former = current.Text,
         };

@@ -38,11 +38,10 @@ internal static class PolicyPresetCommand
         return option.Data;
     }
 
-    /// <summary>Prints what a proposal's preset means, if the proposal changes the preset.</summary>
-    internal static void PrintPresetChange(CliOutputPrinter printer, PolicyProposal proposal)
+    /// <summary>Prints what a proposal's diff does not show: the meaning of a new preset, and the settings that become looser.</summary>
+    internal static void PrintEffects(CliOutputPrinter printer, PolicyProposal proposal)
     {
-        if (proposal.Preset is not { Length: > 0 } name) return;
-        printer.PrintStatus($"switches to the {name} preset:");
+        if (proposal.Preset is { Length: > 0 } name) printer.PrintStatus($"switches to the {name} preset:");
         foreach (var effect in proposal.Effects) printer.PrintStatus("  " + effect);
     }
 

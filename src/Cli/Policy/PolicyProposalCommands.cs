@@ -65,6 +65,7 @@ internal sealed class PolicyProposalCommands() : ProposalCommands<PolicyProposal
     internal static async Task<int> PrintNewProposalAsync(ApiCommandContext call, PolicyProposal proposal)
     {
         if (call.Printer.TryPrintJson(proposal)) return ExitCodes.Ok;
+        PolicyPresetCommand.PrintEffects(call.Printer, proposal);
         PolicyPresetCommand.PrintWarnings(call.Printer, proposal.Warnings);
         await WaitingProposalPrinter.PrintAsync(call, "policy", proposal.ProposalId);
         return ExitCodes.Ok;
@@ -105,7 +106,7 @@ internal sealed class PolicyProposalCommands() : ProposalCommands<PolicyProposal
     protected override async Task PrintAsync(ApiCommandContext call, PolicyProposal proposal)
     {
         call.Printer.PrintStatus($"{proposal.State}, proposed by {call.Printer.Names.Format(proposal.ProposedBy)}: {proposal.Reason}");
-        PolicyPresetCommand.PrintPresetChange(call.Printer, proposal);
+        PolicyPresetCommand.PrintEffects(call.Printer, proposal);
         PolicyPresetCommand.PrintWarnings(call.Printer, proposal.Warnings);
         var showsText = call.GetValue(_text);
         call.Printer.WriteLines(showsText ? proposal.Data : UnifiedDiffFormatter.FormatDiff(proposal.Former, proposal.Data));

@@ -67,8 +67,10 @@ internal sealed class WorkerConnection(WorkerGrainServices services, LocalWorker
         if (active.Revision == PolicyData.Default.Revision)
             return frame;
         var label = registration.Labels.GetValueOrDefault(WorkerPolicyLabel.Name);
+        if (WorkerPresetRules.UsesWholePreset(label, active, policy.IsNewInstallation))
+            return assignment with { UsesWholePreset = true };
         return label == WorkerPolicyLabel.Accepted || WorkerPresetRules.FollowsPreset(label, registration.Capabilities, active)
-            ? assignment with { Policy = active.Text }
+            ? assignment with { Policy = active.ExplicitText }
             : frame;
     }
 }

@@ -5,6 +5,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Registries;
+using Cavra.Actors.Storage.Policy;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Policies;
@@ -21,7 +22,14 @@ internal sealed partial class AcceptedPolicyDirectory(
     private const string SourceName = "the accepted policy";
 
     private readonly ILogger _log = log;
+    private readonly SiloStorage _storage = storage;
     private Dictionary<TenantId, (long Revision, PolicyData Data, string? Problem)> _policies = [];
+
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        policy.IsNewInstallation = await new PolicyFileAgeReader(_storage.Storage).IsNewInstallationAsync(cancellationToken);
+        await base.StartAsync(cancellationToken);
+    }
 
     protected override Task OnRegistriesLoadedAsync(IReadOnlyCollection<Registry<AcceptedPolicy>> registries, CancellationToken cancellationToken)
     {
@@ -38,8 +46,12 @@ internal sealed partial class AcceptedPolicyDirectory(
 
     private (long Revision, PolicyData Data, string? Problem) LoadPolicy(Registry<AcceptedPolicy> registry, PolicyData? previous)
     {
-        var text = registry.Items[AcceptedPolicy.Name].Data;
-        if (PolicyData.LoadAllowingWarnings(text, out var problems, SourceName) is { } data)
+        var accepted = registry.Items[AcceptedPolicy.Name];
+        var text = accepted.Data;
+        var data = accepted.PredatesWholePreset
+            ? PolicyData.LoadStored(text, out var problems, SourceName)
+            : PolicyData.LoadAllowingWarnings(text, out problems, SourceName);
+        if (data is not null)
         {
             LogPolicyActivated(registry.Tenant.Value, data.Revision);
             PolicyReloadLogger.LogWarnings(_log, data, $"the policy of tenant {registry.Tenant}");

@@ -40,6 +40,8 @@ public sealed class WorkerStepPolicyEvaluator(PolicyDataProvider data, bool foll
     {
         if (followsServer && assignment.Policy is { } text)
             return GetReceivedPolicy(text);
+        if (data.FilePath is not null && assignment.UsesWholePreset)
+            return data.Current.WithWholePreset;
         if (followsServer || !acceptsTeamPreset || data.FilePath is not null)
             return data.GetForTenant(assignment.TenantId);
         // This worker does not trust the server to allow more than the preset does.

@@ -84,7 +84,7 @@ internal static partial class WorkerEntryPoint
         // Handle signals before the first sandbox probe starts. Otherwise a signal could kill the process and orphan that sandbox.
         using var signals = new ShutdownSignalListener();
         var options = settings.Options with { PolicyLabel = policyLabel, IdentityLabels = identityLabels };
-        if (settings.AcceptsTeamPreset || WorkerPresetRules.IsConsentRequired(ownPolicy.Current))
+        if (settings.AcceptsTeamPreset || WorkerPresetRules.IsConsentRequired(ownPolicy.Current.WithWholePreset))
             options = options with { Capabilities = [.. options.Capabilities, WorkerPresetRules.Capability] };
         var startTask = WorkerRuntime.StartAsync(options, server, policy, TimeProvider.System, loggerFactory);
         if (await Task.WhenAny(startTask, signals.FirstSignal) != startTask)

@@ -8,7 +8,7 @@ namespace Cavra.Actors.ApiHost.Tests.Approvals;
 /// <summary>Two teams under a policy with read grants, and a worker that the test controls.</summary>
 internal sealed class GrantScenario(TwoTeams teams, TestWorker worker) : IAsyncDisposable
 {
-    public const string Setting = "settings: {read_grants: offer}\n";
+    public const string Setting = "settings: {read_grant_scope: command, privileged_previews: approval, unknown_changes: two_approvals}\n";
 
     public const string Policy = "preset: team\n" + Setting;
 

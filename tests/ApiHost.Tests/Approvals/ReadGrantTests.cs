@@ -39,7 +39,7 @@ public sealed class ReadGrantTests(ApiFixture fixture)
     }
 
     [Theory]
-    [InlineData("preset: team", GrantScenario.Read)]
+    [InlineData("preset: team\nsettings: {read_grants: never}", GrantScenario.Read)]
     [InlineData(GrantScenario.Policy, "sudo cat /etc/shadow")]
     [InlineData(GrantScenario.Policy + "requirements: [{id: root, when: \"step.as == 'root'\", approval: 1 of approver}]", GrantScenario.Read)]
     public async Task PeriodThatWasNotOffered_IsRefused(string policy, string command)

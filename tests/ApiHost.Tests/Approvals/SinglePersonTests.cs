@@ -19,7 +19,7 @@ public sealed class SinglePersonTests(BuiltInAccountsFixture fixture) : IClassFi
 
     private const string Policy = """
         preset: team
-        settings: {read_grants: offer, standing_approvals: offer}
+        settings: {read_grant_scope: command}
         access: [{id: web, group: web, targets: team=web, can: [view]}]
 
         """;

@@ -93,7 +93,7 @@ public sealed class StandingApprovalTests(ApiFixture fixture)
     }
 
     [Theory]
-    [InlineData(Restart, "preset: team", "grant_not_offered")]
+    [InlineData(Restart, "preset: team\nsettings: {standing_approvals: never}", "grant_not_offered")]
     [InlineData(Restart, "preset: strict", "grant_not_offered")]
     [InlineData(Restart, "preset: team\nsettings: {standing_approvals: offer, prod_only_runbooks: prod-critical}", "grant_not_offered")]
     [InlineData(Delete, StandingScenario.Policy, "grant_unbounded")]

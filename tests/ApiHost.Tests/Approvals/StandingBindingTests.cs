@@ -267,7 +267,7 @@ public sealed class StandingBindingTests(ApiFixture fixture)
               - {id: pay, group: payments, targets: team=payments, runbooks: [rb-pay-*], can: [view, run_runbooks]}
               - {id: web, group: web, targets: team=payments, runbooks: [rb-pay-*], can: [view, approve]}
             """),
-        _ => scenario.Teams.Tenant.AcceptPolicyAsync("preset: team"),
+        _ => scenario.Teams.Tenant.AcceptPolicyAsync("preset: team\nsettings: {standing_approvals: never}"),
     };
 
     private static async Task ChangeUsedRunbookAsync(StandingScenario scenario)

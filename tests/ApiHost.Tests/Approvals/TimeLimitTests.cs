@@ -14,7 +14,7 @@ public sealed class TimeLimitTests(ApiFixture fixture)
     public async Task Approval_ShowsItsLimit_WhichIsAnHourOnlyForAnAttendedChange(
         string command, string? rollback, string preference, string? timeout, string expected)
     {
-        await using var site = await GrantScenario.CreateAsync(fixture.CreateTenant(), TwoTeams.Entries);
+        await using var site = await GrantScenario.CreateAsync(fixture.CreateTenant(), TwoTeams.Entries + "settings: {read_grants: never}\n");
         var request = new { command, rollback, timeout, hosts = (string[])["pay-1"], ticket_id = "JOB-1" };
 
         var started = await TwoTeams.Expect(site.Teams.Member.PostAsync("/api/v1/commands", request, ("Prefer", preference)));

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Evidence.Verification;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Testing.Documents;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -19,7 +20,7 @@ public sealed class RecordedDataUpgradeTests
         (11, @"  runbook_failures: restricted\n"),
         (11, @"  on_call_reads: approval\n"),
         (11, @"  pod_reads: approval\n  replica_deletions: two_approvals\n"),
-        (10, @"  source_and_socat: unanalyzable\n  read_grant_scope: command\n  root_logins: ordinary\n  slack_approvals: never\n"),
+        (10, @"  source_and_socat: unanalyzable\n  read_grant_scope: command\n  root_logins: privileged\n  slack_approvals: never\n"),
     ];
 
     public static TheoryData<string> Formats =>
@@ -46,6 +47,9 @@ public sealed class RecordedDataUpgradeTests
             var current = (await admin.GetAsync(path)).Text;
             foreach (var setting in AddedSettings.Where(setting => setting.Format > int.Parse(format)))
                 current = current.Replace(setting.Text, "", StringComparison.Ordinal);
+            // The only setting that an upgrade changes.
+            if (recorded.ToJsonString().Contains("root_logins: ordinary", StringComparison.Ordinal))
+                current = current.Replace("root_logins: privileged", "root_logins: ordinary", StringComparison.Ordinal);
             differences.AddRange(FindDifferences(recorded["answer"], OmitAddedCredentialFiles(JsonNode.Parse(current), recorded["answer"]), path));
         }
 
@@ -54,6 +58,7 @@ public sealed class RecordedDataUpgradeTests
         // This description is computed, not stored, and was reworded.
         differences.RemoveAll(d => d.EndsWith("effect: was \"undo nothing: end here\", is \"end the run without rolling back\"", StringComparison.Ordinal));
         differences.ShouldBeEmpty();
+        host.Api.Services.GetRequiredService<PolicyDataProvider>().IsNewInstallation.ShouldBeFalse();
         var command = (await admin.GetAsync("/api/v1/executions/1"))["steps"][0].GetProperty("command");
         var found = await admin.GetAsync("/api/v1/executions?text=" + Uri.EscapeDataString(command.ToString()));
         found["items"].EnumerateArray().ShouldContain(run => run.GetProperty("session_id").GetInt64() == 1, command.ToString());

@@ -51,9 +51,9 @@ public sealed class ShellLineTests(ApiFixture fixture)
     }
 
     [Fact]
-    public async Task BareTeamPreset_StillAsksTwoApproversAboutSourceAndSocat()
+    public async Task StrictSetting_AsksTwoApproversAboutSourceAndSocat()
     {
-        var teams = await TwoTeams.CreateAsync(fixture, "preset: team\nsettings: {unknown_changes: one_approval}\n");
+        var teams = await TwoTeams.CreateAsync(fixture, "preset: team\nsettings: {source_and_socat: unanalyzable}\n");
 
         (await DecideAsync(teams, "source .env\n./migrate")).ShouldBe("two");
         (await DecideAsync(teams, "echo 'show stat' | socat stdio /run/haproxy/admin.sock")).ShouldBe("two");

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Application.Policy;
 using Cavra.Actors.Application.Registries;
@@ -23,23 +24,56 @@ public sealed class PolicyPresetTests(ApiFixture fixture)
     private static readonly object Team = new { preset = "team" };
 
     [Fact]
-    public async Task StoredTeamPolicy_DoctorsSuggestion_ProposesSettingsThatNeedTheUpgrade()
+    public async Task StoredTeamPolicy_DoctorsSuggestion_ProposesTheWholePresetAndShowsWhatLoosens()
     {
-        var (tenant, services) = (fixture.CreateTenant(), fixture.Host.Api.Services);
-        var format = new SettableClusterFormat { Level = FormatLevel.Eighth };
-        var service = ActivatorUtilities.CreateInstance<PolicyProposalService>(services, format);
-        var author = new ChangeAuthor(new Actor { Subject = "adam", Tenant = new(tenant.Name), Roles = ["admin"] }, null);
-        await tenant.AcceptPolicyAsync("preset: team\n");
+        var tenant = fixture.CreateTenant();
+        await tenant.AcceptStoredPolicyAsync("preset: team\n");
+        (await GetEffectiveAsync(tenant)).ShouldMention("root_logins: privileged ... read_grants: never");
         (await tenant.Admin.GetAsync("/api/v1/diagnostics")).Text.ShouldContain("cavra policy preset team");
 
-        var id = (await tenant.Admin.PostAsync(PresetPath, Team))["proposal"].GetProperty("proposal_id").GetString();
-        var proposal = await services.GetRequiredService<IProposalStore<PolicyProposal>>().FindAsync(author.Actor.Tenant, id!, default);
-        (await service.DecideAsync(author, proposal!, ProposalState.Accepted, null, default)).Refusal!.Code.ShouldBe("cluster_upgrading");
-        format.Level = FormatLevel.Tenth;
-        (await service.DecideAsync(author, proposal!, ProposalState.Accepted, null, default)).Refusal.ShouldBeNull();
+        var proposal = (await tenant.Admin.PostAsync(PresetPath, Team))["proposal"];
 
+        proposal.GetProperty("effects").ToString().ShouldMention("read_grants: offer ... unknown_changes: one_approval");
+        await AcceptAsync(tenant, proposal);
+        (await GetEffectiveAsync(tenant)).ShouldMention("root_logins: privileged ... read_grants: offer");
         (await ChooseAsync(tenant, "team")).ShouldBe("unchanged");
         (await tenant.Admin.GetAsync("/api/v1/diagnostics")).Text.ShouldNotContain("cavra policy preset team");
+    }
+
+    [Fact]
+    public async Task StoredTeamPolicy_TwoAccessEntriesProposedAtOnce_BecomesNoLooser()
+    {
+        var tenant = fixture.CreateTenant();
+        await tenant.AcceptStoredPolicyAsync("preset: team\n");
+        var first = await tenant.Admin.PostAsync("/api/v1/access", new { group = "pay", targets = "team=pay" });
+        var second = await tenant.Admin.PostAsync("/api/v1/access", new { group = "web", targets = "team=web" });
+
+        await AcceptAsync(tenant, first.Json);
+        await AcceptAsync(tenant, second.Json);
+
+        (await GetEffectiveAsync(tenant)).ShouldMention("read_grants: never ... team=pay ... team=web");
+    }
+
+    [Fact]
+    public async Task StoredTeamPolicy_WorkerFollowsTheServer_ReceivesItsMeaning()
+    {
+        var tenant = fixture.CreateTenant();
+        await tenant.AcceptStoredPolicyAsync("preset: team\n");
+
+        var assignment = await ReceiveAssignmentAsync(tenant, WorkerPolicyLabel.Accepted);
+
+        assignment["policy"]!.ToString().ShouldContain("unknown_changes: two_approvals");
+    }
+
+    [Fact]
+    public async Task NewInstallation_WorkerWithPolicyFile_IsToldToUseTheWholePreset()
+    {
+        var tenant = fixture.CreateTenant();
+        await tenant.AcceptPolicyAsync("preset: team\n");
+
+        var assignment = await ReceiveAssignmentAsync(tenant, "file:0123");
+
+        assignment["uses_whole_preset"]!.GetValue<bool>().ShouldBeTrue();
     }
 
     [Fact]
@@ -53,8 +87,8 @@ public sealed class PolicyPresetTests(ApiFixture fixture)
         (await ChooseAsync(tenant, "team")).ShouldBe("active");
 
         var policy = await tenant.Auditor.GetAsync("/api/v1/policy");
-        (policy["preset"].GetString(), policy["data"].GetString()).ShouldBe(("team", WrittenPresetSettings.TeamPolicyText));
-        policy["effective"].GetString()!.ShouldContain("reads: automatic");
+        (policy["preset"].GetString(), policy["data"].GetString()).ShouldBe(("team", "preset: team\n"));
+        (await GetEffectiveAsync(tenant)).ShouldMention("reads: automatic ... read_grants: offer");
         var entry = (await tenant.Auditor.GetAsync("/api/v1/audit?action=policy.*"))["items"].EnumerateArray().Single();
         $"{entry.GetProperty("actor")} {entry.GetProperty("action")}".ShouldBe("ada policy.preset");
         entry.GetProperty("detail").GetString()!.ShouldContain("preset team");
@@ -202,6 +236,24 @@ public sealed class PolicyPresetTests(ApiFixture fixture)
         using var zip = new ZipArchive(new MemoryStream(bundle));
         using var policy = await JsonDocument.ParseAsync(await zip.GetEntry("policy.json")!.OpenAsync());
         policy.RootElement.GetProperty("plan").GetProperty("policy_preset").GetString().ShouldBe("team");
+    }
+
+    private static async Task<JsonNode> ReceiveAssignmentAsync(TestTenant tenant, string policyLabel)
+    {
+        await using var worker = await TestWorker.ConnectWithPolicyAsync(
+            tenant.Host, "w-" + tenant.Name, tenant.Name, policyLabel, WorkerPresetRules.Capability);
+        await tenant.StartSessionAsync(await tenant.SaveRunbookAsync("rb-read", ReadStep), profile: "staging-standard");
+        return await worker.ReceiveFrameAsync("session.assign");
+    }
+
+    private static async Task<string> GetEffectiveAsync(TestTenant tenant) =>
+        (await tenant.Admin.GetAsync("/api/v1/policy"))["effective"].GetString()!.ReplaceLineEndings(" ");
+
+    private static async Task AcceptAsync(TestTenant tenant, JsonElement proposal)
+    {
+        var path = $"/api/v1/policy/proposals/{proposal.GetProperty("proposal_id")}/accept";
+        var accepted = await tenant.CreateClient("adam", "admin").PostAsync(path, new { });
+        accepted.Status.ShouldBe(200, accepted.Text);
     }
 
     private static async Task<string?> ChooseAsync(TestTenant tenant, string preset)

@@ -93,10 +93,11 @@ internal sealed class TestWorker : IAsyncDisposable
     }
 
     /// <summary>Connects a staging worker that reports which policy it enforces.</summary>
-    public static Task<TestWorker> ConnectWithPolicyAsync(TestApiServer host, string id, string tenant, string policy) => RegisterAndConnectAsync(
+    public static Task<TestWorker> ConnectWithPolicyAsync(
+        TestApiServer host, string id, string tenant, string policy, params string[] capabilities) => RegisterAndConnectAsync(
         host, id, CreateTlsOptions(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow)), "cavra.agent.batch.v1", new
         {
-            capabilities = new[] { "shell" },
+            capabilities = capabilities.Prepend("shell"),
             network_segment = "local",
             environments = new[] { "staging" },
             labels = new { policy, format = $"{FormatLevel.Newest}" },

@@ -14,7 +14,7 @@ public sealed class ReadGrantPageTests(ConsoleFixture fixture)
     {
         var folder = Directory.CreateTempSubdirectory("cavra-").FullName;
         var policy = Path.Combine(folder, "policy.yaml");
-        await File.WriteAllTextAsync(policy, "preset: team\nsettings: {read_grants: offer}\n");
+        await File.WriteAllTextAsync(policy, "preset: team\nsettings: {read_grant_scope: command}\n");
         var settings = new Dictionary<string, string>
         {
             ["CAVRA_POLICY__DATA"] = policy,

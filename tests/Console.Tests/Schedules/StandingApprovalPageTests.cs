@@ -149,7 +149,7 @@ public sealed class StandingApprovalPageTests(ConsoleFixture fixture)
     {
         var folder = Directory.CreateTempSubdirectory("cavra-").FullName;
         var policy = Path.Combine(folder, "policy.yaml");
-        await File.WriteAllTextAsync(policy, "preset: team\nsettings: {standing_approvals: offer}\n");
+        await File.WriteAllTextAsync(policy, "preset: team\nsettings: {runbook_failures: restricted}\n");
         var settings = new Dictionary<string, string> { ["CAVRA_POLICY__DATA"] = policy, ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath };
         return await RunningInstallation.StartAsync(folder, 1, 1, settings);
     }

@@ -19,7 +19,7 @@ public sealed class PolicyPresetFileTests
         strict.Settings.ShouldBe(PolicySettings.Strict);
         PolicySettingCatalog.ListValues(team.Settings).Intersect(PolicySettingCatalog.ListValues(strict.Settings))
             .Select(setting => setting.Name)
-            .ShouldBe(WrittenPresetSettings.All.Select(setting => setting.Name).Concat(["slack_approvals", "on_call_reads"]), ignoreOrder: true);
+            .ShouldBe(["slack_approvals", "on_call_reads"], ignoreOrder: true);
         (team.Settings.ShouldGenerateTickets, team.Settings.IsCriticalProfileExplicit).ShouldBe((true, true));
     }
 
@@ -83,6 +83,7 @@ public sealed class PolicyPresetFileTests
 
     [Theory]
     [InlineData("preset: team", true)]
+    [InlineData("preset: team\nsettings: {root_logins: ordinary}", true)]
     [InlineData("preset: team\nsettings: {unknown_programs: deny}\ndenied_hosts: [a]\ncredential_files: [/a]", true)]
     [InlineData("preset: team\nrules: [{id: a, effect: deny, reason: R., programs: [x]}]\nrequirements: [{id: a, when: 'true', deny: R}]", true)]
     [InlineData("preset: team\nblast_radius: {medium: 5, high: 10}", true)]

@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Presets;
@@ -32,7 +31,7 @@ public sealed class PresetSwitcherTests
     [InlineData("preset: strict # ours\ndenied_hosts: [a]\n")]
     [InlineData("preset: strict\r\nsettings:\r\n    # ours\r\n    missing_ticket: refuse\r\n")]
     [InlineData("settings: {missing_ticket: refuse} # ours\npreset: strict\n")]
-    public void Switch_ToTeamAndBack_AddsAndRemovesOnlyTheWrittenSettings(string text)
+    public void Switch_ToTeamAndBack_RestoresTheText(string text)
     {
         var team = PresetSwitcher.Switch(Load(text), "team").Policy!;
 
@@ -41,20 +40,16 @@ public sealed class PresetSwitcherTests
         PresetSwitcher.Switch(team, "strict").Policy!.Text.ShouldBe(text);
     }
 
-    [Theory]
-    [InlineData("preset: team", FormatLevel.Ninth, true)]
-    [InlineData("{preset: team, settings: {reads: automatic}}", FormatLevel.Ninth, true)]
-    [InlineData("preset: team\nsettings: {unknown_changes: two_approvals}", FormatLevel.Ninth, false)]
-    [InlineData("preset: team", FormatLevel.Eighth, false)]
-    public void Switch_TeamAgain_WritesWhatIsUnsetAndReadable(string text, int level, bool isWritten) =>
-        PresetSwitcher.Switch(Load(text), "team", level).Policy!.Settings.CanApproveUnknownChangesAlone.ShouldBe(isWritten);
+    [Fact]
+    public void Switch_ToStrict_RemovesTheSettingsThatEarlierReleasesWrote() =>
+        PresetSwitcher.Switch(Load(WrittenPresetSettings.TeamPolicyText), "strict").Policy!.Text.ShouldBe("preset: strict\n");
 
     [Fact]
-    public void Switch_DefaultPolicy_HasOnlyThePresetAndItsWrittenSettings()
+    public void Switch_DefaultPolicy_HasOnlyThePreset()
     {
         var change = PresetSwitcher.Switch(PolicyData.Default, "team");
 
-        change.Policy!.Text.ShouldBe(WrittenPresetSettings.TeamPolicyText);
+        change.Policy!.Text.ShouldBe("preset: team\n");
         change.Warnings.ShouldBeEmpty();
     }
 
@@ -79,7 +74,7 @@ public sealed class PresetSwitcherTests
         var change = PresetSwitcher.Switch(copy, "team");
 
         var policy = change.Policy.ShouldNotBeNull(change.Problem);
-        policy.Text.Split('\n').Length.ShouldBeLessThan(18 + WrittenPresetSettings.All.Length);
+        policy.Text.Split('\n').Length.ShouldBeLessThan(18);
         var rule = policy.Rules.Single(r => !r.IsFromPreset);
         (rule.Id, rule.Reason, string.Join(' ', rule.Programs)).ShouldBe(("own", "yes", "zfs true"));
         (policy.Requirements.Single().When.Text, policy.Requirements.Single().Reason)
@@ -107,7 +102,7 @@ public sealed class PresetSwitcherTests
     [Fact]
     public void Switch_UnchangedCopyOfLatestRelease_HasNoAdditions() =>
         PresetSwitcher.Switch(Load(File.ReadAllText(RepositoryPaths.GetPath("tests", "Stored", "policies", "cba4f6c1", "data.yaml"))), "team")
-            .Policy!.Text.ShouldBe(WrittenPresetSettings.TeamPolicyText);
+            .Policy!.Text.ShouldBe("preset: team\n");
 
     [Fact]
     public void Switch_NarrowPolicy_ReportsWhatComesBack()

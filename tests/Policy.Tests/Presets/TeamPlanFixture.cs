@@ -13,8 +13,10 @@ internal static class TeamPlanFixture
 {
     public static readonly PolicyData Team = LoadPolicy("");
 
+    /// <summary>Loads the policy as one from 1.3.0, so that a test can turn on each of the preset's newer settings.</summary>
     public static PolicyData LoadPolicy(string additions) =>
-        PolicyData.Load($"preset: team\n{additions}", out var problems) ?? throw new InvalidOperationException(string.Join('\n', problems));
+        PolicyData.LoadStored($"preset: team\n{additions}", out var problems)
+            ?? throw new InvalidOperationException(string.Join('\n', problems));
 
     public static CompileRequest CreateRequest(IEnumerable<string> steps, EnvironmentProfile profile = EnvironmentProfile.ProdStandard)
     {

@@ -30,7 +30,7 @@ public sealed class CloudInstallationFixture : IAsyncLifetime
 
         var servers = Task.WhenAll(Minio.StartMinioAsync(), Moto.StartMotoAsync());
         var folder = Directory.CreateTempSubdirectory("cavra-").FullName;
-        await File.WriteAllTextAsync(Path.Combine(folder, "policy.yaml"), "preset: team\nsettings: {runbook_failures: as_written}\n");
+        await File.WriteAllTextAsync(Path.Combine(folder, "policy.yaml"), TeamPolicyText.Narrow("preset: team\nsettings: {runbook_failures: as_written}\n"));
         await File.WriteAllTextAsync(Path.Combine(folder, "read.key"), CloudServer.ReadKey);
         await File.WriteAllTextAsync(Path.Combine(folder, "write.key"), CloudServer.WriteKey);
         _installation = await RunningInstallation.StartAsync(folder, 1, 0, new Dictionary<string, string>

@@ -32,7 +32,7 @@ public sealed class DatabaseInstallationFixture : IAsyncLifetime
         var folder = Directory.CreateTempSubdirectory("cavra-").FullName;
         var policy = Path.Combine(folder, "policy.yaml");
         // The requirement applies whenever the tables are unknown, as they are in a DBA's statements.
-        await File.WriteAllTextAsync(policy, "preset: team\nsettings: {standing_approvals: offer}\nrequirements: [{id: many-rows, when: \"environment == 'prod' && !ticket.startsWith('dba') && 'seats' in step.tables && step.rows > 1000\", approval: 2 of approver}]\n");
+        await File.WriteAllTextAsync(policy, TeamPolicyText.Narrow("preset: team\nsettings: {standing_approvals: offer}\nrequirements: [{id: many-rows, when: \"environment == 'prod' && !ticket.startsWith('dba') && 'seats' in step.tables && step.rows > 1000\", approval: 2 of approver}]\n"));
         Installation = await RunningInstallation.StartAsync(folder, 1, 1, new Dictionary<string, string>
         {
             ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,

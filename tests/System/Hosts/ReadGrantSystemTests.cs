@@ -9,7 +9,7 @@ public sealed class ReadGrantSystemTests(NginxHostFixture site) : IClassFixture<
     public async Task OneApproval_CoversReadsUntilItIsRevoked_AndEvidenceNamesIt()
     {
         Assert.SkipWhen(NginxHostFixture.SkipReason is not null, NginxHostFixture.SkipReason ?? "");
-        await File.WriteAllTextAsync(Path.Combine(site.Installation.Data.Root, "grants.yaml"), "preset: team\nsettings: {read_grants: offer}\n");
+        await File.WriteAllTextAsync(Path.Combine(site.Installation.Data.Root, "grants.yaml"), TeamPolicyText.Narrow("preset: team\nsettings: {read_grants: offer}\n"));
         var proposal = JsonNode.Parse(await site.RunCliAsync("policy", "propose", "grants.yaml", "--reason", "a test", "-o", "json"))!;
         await site.RunCliAsync("policy", "proposal", "accept", $"{proposal["proposal_id"]}", "--as", "admin2");
         await site.RunCliAsync("approve", await StartReadAsync("waiting_for_approval"), "--only-command");

@@ -11,7 +11,7 @@ internal sealed class SlackSetup(Func<string, HttpClient> createClient)
 
     public async Task AddAppWithButtonsAsync(SlackStandIn slack)
     {
-        var policy = new { data = "preset: team\nsettings: {slack_approvals: allow}", reason = "test" };
+        var policy = new { data = TeamPolicyText.Narrow("preset: team\nsettings: {slack_approvals: allow}"), reason = "test" };
         var proposal = await SendAsync("admin", "POST policy/proposals", policy);
         await SendAsync("admin2", $"POST policy/proposals/{proposal["proposal_id"]}/accept", new { });
         await SendAsync("admin", "PUT notification-channels/slack", slack.CreateChannelRequest(Channel));

@@ -126,6 +126,32 @@ public sealed class WorkerStepPolicyEvaluatorTests : IDisposable
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void GetDenialReason_OwnFileWithBareTeam_HasTheWholePresetOnlyIfTheServerSaysSo(bool usesWholePreset)
+    {
+        var file = Path.GetTempFileName();
+        File.WriteAllText(file, "preset: team\n");
+        var policy = new WorkerStepPolicyEvaluator(PolicyDataProvider.Open(file, TimeProvider.System));
+        var step = OrchestratorStandIn.CreateStep(1, "zfs set atime=off tank") with
+        {
+            Irreversible = true,
+            Decision = new PolicyDecision { Verdict = Verdict.RequireApproval, Reason = "planned", Revision = "r1" },
+        };
+        var assignment = OrchestratorStandIn.CreateAssignment(1, step) with
+        {
+            EnvironmentProfile = EnvironmentProfile.ProdStandard,
+            ValidationMode = ValidationMode.PerStep,
+            UsesWholePreset = usesWholePreset,
+        };
+
+        var reason = policy.GetDenialReason(assignment, step, isRollback: false);
+        File.Delete(file);
+
+        (reason is null).ShouldBe(usesWholePreset, reason);
+    }
+
+    [Theory]
     [InlineData(false, null, Verdict.RequireApproval, true)]
     [InlineData(true, null, Verdict.RequireApproval, false)]
     [InlineData(true, "preset: team\nrules: [{id: own, effect: deny, reason: No., programs: [zfs]}]", Verdict.RequireApproval, true)]

@@ -17,7 +17,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.HostChanges;
 /// <summary>Plans steps with the real compiler and runs them on one SSH host, in place of the server. <c>@</c> stands for a new folder.</summary>
 internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts, string hostName) : IAsyncDisposable
 {
-    private static readonly PolicyData TeamPolicy = PolicyData.Load("preset: team\n", out _)!;
+    private static readonly PolicyData TeamPolicy = PolicyData.LoadStored("preset: team\nsettings: {root_logins: ordinary}\n", out _)!;
     private static int _runCount;
     private readonly SandboxStepExecutor _executor = sandbox.CreateExecutor();
     private readonly string _workFolder = sandbox.CreateRequest("dev-flex", "true").WorkFolder;

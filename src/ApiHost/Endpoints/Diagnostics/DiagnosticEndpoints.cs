@@ -11,7 +11,6 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Diagnostics;
 using Cavra.Actors.Notifications;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
@@ -86,7 +85,7 @@ internal sealed class DiagnosticEndpoints(
 
     private DiagnosticCheck? SuggestPresetSettings(PolicyData active)
     {
-        if (!format.Supports(FormatFeature.WrittenPresetSettings) || WrittenSettingsEditor.ListMissing(active) is not [_, ..] missing)
+        if (active.WithheldSettings is not [_, ..] missing)
             return null;
         var settings = string.Join(", ", missing.Select(setting => $"`{setting.Name}: {setting.Value}`"));
         var fix = policy.FilePath is { } file ? $"sudoedit {ShellQuoting.Quote(file)}  # add them under settings" : "cavra policy preset team";

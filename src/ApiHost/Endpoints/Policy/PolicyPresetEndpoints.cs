@@ -4,7 +4,6 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Policy;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
@@ -15,7 +14,7 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
 /// <summary>The endpoints under <c>/api/v1/policy/preset</c>, which describe the presets and switch between them.</summary>
-internal sealed class PolicyPresetEndpoints(PolicyPresetService service, IGrainFactory grains, IClusterFormat format)
+internal sealed class PolicyPresetEndpoints(PolicyPresetService service, IGrainFactory grains)
 {
     private const int MaxReasonLength = 2000;
     private const int MaxListedWorkers = 20;
@@ -80,9 +79,9 @@ internal sealed class PolicyPresetEndpoints(PolicyPresetService service, IGrainF
             .Where(w => w is { InProcess: false, Registered: true, State: not WorkerState.Offline } && w.IsAvailableToTenant(tenant)),
     ];
 
-    private PresetOption DescribeOption(PolicyData active, string preset, List<WorkerView> workers)
+    private static PresetOption DescribeOption(PolicyData active, string preset, List<WorkerView> workers)
     {
-        var change = PresetSwitcher.Switch(active, preset, format.Level);
+        var change = PresetSwitcher.Switch(active, preset);
         return new(
             preset, PresetDescriber.Describe(preset), change.Policy?.Text, change.Problem,
             [.. change.Warnings, .. DescribeExcludedWorkers(workers, change.Policy ?? active)]);

@@ -77,13 +77,11 @@ function Proposal({ proposal, isOutdated }: { proposal: PolicyProposal; isOutdat
         )}
       </div>
       {proposal.preset && (
-        <>
-          <p>
-            Switches to the <strong>{proposal.preset}</strong> preset:
-          </p>
-          <Sentences sentences={proposal.effects ?? []} />
-        </>
+        <p>
+          Switches to the <strong>{proposal.preset}</strong> preset:
+        </p>
       )}
+      {proposal.effects && <Sentences sentences={proposal.effects} />}
       <Warnings warnings={proposal.warnings ?? []} />
       {isFromMySource && <p className="muted">Another admin must accept this proposal because it came from a repository that you added or edited.</p>}
       {isOutdated && (

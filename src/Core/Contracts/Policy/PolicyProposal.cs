@@ -33,7 +33,7 @@ public sealed record PolicyProposal : Proposal
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     [JsonPropertyOrder(6)] public string? Preset { get; init; }
 
-    /// <summary>What switching to the preset means; absent if the preset stays the same.</summary>
+    /// <summary>What switching to the preset means, and which settings become looser; absent if neither applies.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     [JsonPropertyOrder(6)] public ImmutableArray<string>? Effects { get; init; }
 
@@ -65,4 +65,7 @@ public sealed record AcceptedPolicy(string Data, PolicyProposal Proposal)
 {
     /// <summary>The registry key of a tenant's only policy.</summary>
     public const string Name = "policy";
+
+    /// <summary>Whether release 1.3.0 or an earlier one received the text, whose admins agreed to less than the whole preset.</summary>
+    public bool PredatesWholePreset { get; init; }
 }

@@ -1,8 +1,7 @@
 namespace Cavra.Actors.Policy;
 
 /// <summary>
-/// The settings that choosing <c>team</c> writes into a policy. They are not part of the preset, because an upgrade must not loosen the
-/// approvals of a stored <c>preset: team</c>. They need format level 9.
+/// The settings that releases up to 1.3.0 wrote into a policy when an admin chose <c>team</c>. The preset itself has them now.
 /// </summary>
 public static class WrittenPresetSettings
 {
@@ -33,11 +32,8 @@ public static class WrittenPresetSettings
         (EndedPodDeletions, "one_approval"),
     ];
 
-    /// <summary>The policy that choosing <c>team</c> gives a new tenant.</summary>
+    /// <summary>The policy that choosing <c>team</c> gave a new tenant.</summary>
     public static string TeamPolicyText { get; } = "preset: team\nsettings:\n" + string.Concat(All.Select(s => $"  {s.Name}: {s.Value}\n"));
-
-    /// <summary>The most that a worker accepts along with the preset.</summary>
-    public static string LoosestTeamPolicyText { get; } = TeamPolicyText.Replace($"  {RootLogins}: privileged\n", "", StringComparison.Ordinal);
 
     /// <summary>Returns whether a policy has only what this or an earlier release writes for the preset.</summary>
     public static bool IsPlainChoice(string preset, string text) =>

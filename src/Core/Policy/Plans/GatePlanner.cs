@@ -2,6 +2,7 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
@@ -152,7 +153,7 @@ internal sealed partial class GatePlanner(
 
     private static bool RequiresPriorApproval(PlannedStep step) =>
         step.Decision.TwoKey || step.Critical || PolicyRequirement.IsApprovalRequired(step.Decision)
-        || DecisionStrictnessComparer.IsUnknownOrSensitive(step.Decision)
+        || DecisionStrictnessComparer.IsUnknownOrSensitive(step.Decision) || RootLoginRule.IsReasonOf(step.Decision)
         || (step.Decision.Verdict == Verdict.RequireApproval && DecisionStrictnessComparer.RunsAsAnotherUser(step));
 
     private PlannedGate CreateStepGate((PlannedStep Planned, RunbookStep Step) step, RuleHit? modeRule, bool forceManual = false) =>

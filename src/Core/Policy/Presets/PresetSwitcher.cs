@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Sessions;
@@ -26,13 +25,13 @@ public static class PresetSwitcher
     /// <summary>Returns the text of a policy that consists of a preset.</summary>
     public static string FormatPolicy(string preset) => $"preset: {preset}\n";
 
-    public static PresetSwitch Switch(PolicyData active, string preset, int formatLevel = FormatLevel.Newest)
+    public static PresetSwitch Switch(PolicyData active, string preset)
     {
         var advice = $"Write a file with `preset: {preset}` and your own rules, and submit it with `cavra policy propose FILE --reason TEXT`.";
         if (active.DenyAllReason is not null) return new(null, $"Cavra cannot read the active policy. {advice}", []);
         var text = active.Preset is not null ? ReplacePreset(active, preset) : FormatPolicy(preset) + FormatAdditions(active.Text);
-        if (formatLevel >= FormatFeature.WrittenPresetSettings && PolicyData.LoadAllowingWarnings(text, out _) is { } renamed)
-            text = WrittenSettingsEditor.Apply(renamed, formatLevel);
+        if (preset != PolicyPresetCatalog.Team && PolicyData.LoadAllowingWarnings(text, out _) is { } renamed)
+            text = WrittenSettingsEditor.RemoveWritten(renamed);
         return PolicyData.LoadAllowingWarnings(text, out var problems) is { } switched && switched.Preset == preset
             ? new(switched, null, DescribeOtherEffects(active, switched))
             : new(null, $"Cavra cannot convert the active policy. {string.Concat(problems.Take(1).Select(p => p.Message + " "))}{advice}", []);
@@ -42,8 +41,8 @@ public static class PresetSwitcher
     public static ImmutableArray<string> DescribeOtherEffects(PolicyData before, PolicyData after)
     {
         var preset = PolicyPresetCatalog.Get(after.Preset!);
-        var presetSettings = PolicySettingCatalog.ListValues(preset.Settings).Union(PolicySettingCatalog.ListValues(preset.ChosenSettings))
-            .Union(PolicySettingCatalog.ListValues(preset.ChosenSettings with { ProtectsRootLogins = true }));
+        var presetSettings = PolicySettingCatalog.ListValues(preset.Settings)
+            .Union(PolicySettingCatalog.ListValues(preset.Settings with { ProtectsRootLogins = true }));
         var overrides = PolicySettingCatalog.ListValues(after.Settings).Except(presetSettings).Select(s => $"{s.Name}: {s.Value}");
         if (after.Preset == PolicyPresetCatalog.Strict && !after.ReadAutoApprovalProfiles.IsEmpty)
             overrides = overrides.Append("reading_asks_nobody");

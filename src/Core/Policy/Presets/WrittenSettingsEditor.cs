@@ -4,32 +4,34 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Policy.Presets;
 
-/// <summary>Adds the <see cref="WrittenPresetSettings"/> to a policy's text, or removes them.</summary>
+/// <summary>Adds settings to a policy's text, or removes them, and keeps its layout and comments.</summary>
 public static class WrittenSettingsEditor
 {
     private const string Section = "settings";
-
-    /// <summary>Returns the settings that a <c>team</c> policy does not mention. A value that its authors chose is never replaced.</summary>
-    public static ImmutableArray<(string Name, string Value)> ListMissing(PolicyData policy)
-    {
-        if (policy.Preset != PolicyPresetCatalog.Team)
-            return [];
-        var own = GetSettings(PolicyYamlWriter.Read(policy.Text));
-        return WrittenPresetSettings.All.RemoveAll(setting => own.Any(field => field.Name == setting.Name));
-    }
 
     /// <summary>Returns the name of a setting in the policy that a cluster at the format level cannot read, or null.</summary>
     public static string? FindUnreadable(PolicyData? policy, int formatLevel) => policy?.Preset is null
         ? null
         : GetSettings(PolicyYamlWriter.Read(policy.Text)).FirstOrDefault(field => !IsReadable(field.Name, formatLevel))?.Name;
 
-    /// <summary>Returns the text with the settings if the policy's preset is <c>team</c>, and without them otherwise.</summary>
-    internal static string Apply(PolicyData policy, int formatLevel)
+    /// <summary>Returns the text with the policy's own values of its withheld settings.</summary>
+    internal static string WriteWithheld(PolicyData policy)
+    {
+        var added = PolicySettingCatalog.ListValues(policy.Settings)
+            .Where(setting => policy.WithheldSettings.Any(withheld => withheld.Name == setting.Name))
+            .Select(setting => new RawField(1, setting.Name, new RawScalar(1, setting.Value))).ToList();
+        return added.Count == 0 ? policy.Text : Edit(policy, PolicyYamlWriter.Read(policy.Text), added, []);
+    }
+
+    /// <summary>Returns the text without the <see cref="WrittenPresetSettings"/>.</summary>
+    internal static string RemoveWritten(PolicyData policy)
     {
         var root = PolicyYamlWriter.Read(policy.Text);
-        var added = ListMissing(policy).Where(setting => IsReadable(setting.Name, formatLevel))
-            .Select(setting => new RawField(1, setting.Name, new RawScalar(1, setting.Value))).ToList();
-        var removed = GetSettings(root).Where(field => policy.Preset != PolicyPresetCatalog.Team && IsWritten(field)).ToList();
+        return Edit(policy, root, [], [.. GetSettings(root).Where(IsWritten)]);
+    }
+
+    private static string Edit(PolicyData policy, RawMap root, List<RawField> added, List<RawField> removed)
+    {
         if (added.Count + removed.Count == 0)
             return policy.Text;
 

@@ -25,7 +25,7 @@ public static class DecisionStrictnessComparer
     {
         var planned = step.Decision;
         var isApprovedLater = mode == ValidationMode.FinalOnly && !step.Critical && planned is { Verdict: Verdict.RequireApproval, TwoKey: false }
-            && !RunsAsAnotherUser(step) && !IsUnknownOrSensitive(planned);
+            && !RunsAsAnotherUser(step) && !IsUnknownOrSensitive(planned) && !RootLoginRule.IsReasonOf(planned);
         var approvedLevel = isApprovedLater ? 0 : GetStrictnessLevel(planned);
         return GetStrictnessLevel(newDecision) > approvedLevel;
     }

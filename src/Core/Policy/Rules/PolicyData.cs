@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Security.Cryptography;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Policy.Emergencies;
+using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Policy.Teams;
@@ -152,7 +153,7 @@ public sealed class PolicyData
     /// The revision in plans and decisions. With a preset, it is <c>REVISION+PRESET.DIGEST</c>, where the digest covers the shipped files
     /// that the policy builds on. Otherwise it equals <see cref="Revision"/>.
     /// </summary>
-    public string DecisionRevision => field ??= Preset is null ? Revision : $"{Revision}+{Preset}.{PolicyPresetCatalog.Get(Preset).Digest}";
+    public string DecisionRevision => field ??= Preset is null ? Revision : $"{Revision}+{Preset}.{PresetDigest}";
 
     /// <summary>Identifies the policy without its access list. A read grant binds the entries of its own targets instead.</summary>
     public string ReadGrantRevision => field ??= Preset is null ? Revision : AccessListEditor.ComputeRevisionWithoutList(this);
@@ -162,6 +163,18 @@ public sealed class PolicyData
 
     /// <summary>The preset's settings, with the changes that the policy makes to them.</summary>
     public PolicySettings Settings { get; internal init; } = PolicySettings.Strict;
+
+    /// <summary>The looser settings of the preset that this policy lacks, because it is from release 1.3.0 or earlier.</summary>
+    public ImmutableArray<(string Name, string Value)> WithheldSettings { get; internal init; } = [];
+
+    /// <summary>The same text as a new policy, which has the <see cref="WithheldSettings"/>.</summary>
+    public PolicyData WithWholePreset => field ??= WithheldSettings.IsEmpty ? this : LoadAllowingWarnings(Text, out _, Source)!;
+
+    /// <summary>A text that has this policy's meaning if it is read as a new policy. Workers receive it, and edits start from it.</summary>
+    public string ExplicitText => field ??= WrittenSettingsEditor.WriteWithheld(this);
+
+    /// <summary>Identifies what the preset supplies.</summary>
+    internal string PresetDigest { get; init; } = "";
 
     /// <summary>Whether the policy names a preset and only tightens it, so that it allows nothing that the preset alone would not.</summary>
     public bool OnlyTightensPreset { get; internal init; }
@@ -281,7 +294,14 @@ public sealed class PolicyData
     /// Parses a policy that is already active. Unlike <see cref="Load"/>, this accepts conditions that can never be true and lists them in
     /// <see cref="Warnings"/>. Earlier releases accepted them, and an upgrade must not block all runs.
     /// </summary>
-    public static PolicyData? LoadAllowingWarnings(string text, out IReadOnlyList<RunbookProblem> problems, string? source = null)
+    public static PolicyData? LoadAllowingWarnings(string text, out IReadOnlyList<RunbookProblem> problems, string? source = null) =>
+        Parse(text, out problems, source, isStored: false);
+
+    /// <summary>Parses a policy from release 1.3.0 or earlier, which gains only the stricter of the settings that its preset has gained.</summary>
+    public static PolicyData? LoadStored(string text, out IReadOnlyList<RunbookProblem> problems, string? source = null) =>
+        Parse(text, out problems, source, isStored: true);
+
+    private static PolicyData? Parse(string text, out IReadOnlyList<RunbookProblem> problems, string? source, bool isStored)
     {
         var problemList = new RunbookProblemCollector();
         var root = Encoding.UTF8.GetByteCount(text) > RunbookDocumentLimits.MaxBytes
@@ -293,7 +313,7 @@ public sealed class PolicyData
             ? PolicyDataBinder.Bind(map, problemList, text, ComputeRevision(text), source ?? BuiltInPolicyFile)
             : null;
         if (data is not null)
-            data = PolicyPresetBinder.ApplyPreset(data, (RawMap)root!, problemList, source ?? "the policy file");
+            data = PolicyPresetBinder.ApplyPreset(data, (RawMap)root!, problemList, source ?? "the policy file", isStored);
         problems = problemList.HasProblems ? problemList.ToSortedList() : [];
         return problemList.HasProblems ? null : data;
     }

@@ -62,6 +62,11 @@ public sealed class PolicyDataProvider
     /// <summary>The policy file that applies to all tenants, or null if each tenant's admins accept their own policy.</summary>
     public string? FilePath => _path;
 
+    /// <summary>
+    /// Whether the installation is known to be newer than release 1.3.0. A file does not tell its age, so only then does it get the whole preset.
+    /// </summary>
+    public bool IsNewInstallation { get; set; }
+
     /// <summary>The reason why the latest policy is not active, or null if it is active.</summary>
     public string? Problem => _path is null ? _accepted.Problem : _fileProblem;
 
@@ -72,7 +77,7 @@ public sealed class PolicyDataProvider
         {
             if (_path is not null && _time.GetElapsedTime(Volatile.Read(ref _lastPollTimestamp)) >= PollInterval)
                 ReloadIfChanged(_path);
-            return _current;
+            return IsNewInstallation ? _current.WithWholePreset : _current;
         }
     }
 
@@ -118,7 +123,7 @@ public sealed class PolicyDataProvider
             var file = new FileInfo(path);
             fileStamp = (file.LastWriteTimeUtc, file.Length);
             var text = System.IO.File.ReadAllText(path, new UTF8Encoding(false, throwOnInvalidBytes: true));
-            return PolicyData.LoadAllowingWarnings(text, out problems, path);
+            return PolicyData.LoadStored(text, out problems, path);
         }
         catch (DecoderFallbackException error)
         {

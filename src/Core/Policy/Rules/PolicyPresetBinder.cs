@@ -20,7 +20,8 @@ internal static class PolicyPresetBinder
 
     /// <summary>Returns the complete policy. A file without a preset is returned unchanged.</summary>
     /// <param name="own">The entries of the file itself.</param>
-    public static PolicyData ApplyPreset(PolicyData own, RawMap root, RunbookProblemCollector problems, string source)
+    /// <param name="isStored">Whether the file is from release 1.3.0 or earlier.</param>
+    public static PolicyData ApplyPreset(PolicyData own, RawMap root, RunbookProblemCollector problems, string source, bool isStored)
     {
         var file = new RawMapReader(root);
         if (file.GetString("preset") is not { } name)
@@ -31,16 +32,19 @@ internal static class PolicyPresetBinder
         }
 
         var (shipped, preset) = (PolicyData.Default, PolicyPresetCatalog.Get(name));
-        var settings = PolicySettingCatalog.ApplyOverrides(preset.Settings, file);
+        var wholeSettings = PolicySettingCatalog.ApplyOverrides(preset.Settings, file);
+        var settings = isStored ? PolicySettingCatalog.ApplyOverrides(preset.StoredSettings, file) : wholeSettings;
         var thresholds = MergeThresholds(own.BlastThresholds, shipped.BlastThresholds!);
         var presetLine = root["preset"]!.Mark.Line;
         return new PolicyData(own.Revision)
         {
             Preset = name,
             PresetLine = presetLine,
+            PresetDigest = PolicyPresetCatalog.ComputeDigest(preset, file, settings),
             Settings = settings,
+            WithheldSettings = PolicySettingCatalog.ListLooser(settings, wholeSettings),
             OnlyTightensPreset = root.Fields.All(f => TighteningFields.Contains(f.Name))
-                && PolicySettingCatalog.IsAtLeastAsStrict(settings, preset.ChosenSettings)
+                && PolicySettingCatalog.IsAtLeastAsStrict(settings, preset.LoosestSettings)
                 && IsAtLeastAsStrict(thresholds, shipped.BlastThresholds!),
             Source = source,
             Text = own.Text,

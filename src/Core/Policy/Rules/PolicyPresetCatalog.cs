@@ -8,9 +8,16 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>What a preset adds to the shipped policy.</summary>
-/// <param name="ChosenSettings">The preset's settings and its <see cref="WrittenPresetSettings"/>.</param>
-/// <param name="Digest">Identifies the shipped files that make up the preset in this release.</param>
-internal sealed record PolicyPreset(PolicySettings Settings, PolicySettings ChosenSettings, ImmutableArray<string> CredentialFiles, string Digest);
+/// <param name="ReleasedSettings">The settings that the preset had up to release 1.3.0.</param>
+/// <param name="Digest">Identifies the shipped files that make up the preset with <paramref name="ReleasedSettings"/>.</param>
+internal sealed record PolicyPreset(PolicySettings Settings, PolicySettings ReleasedSettings, ImmutableArray<string> CredentialFiles, string Digest)
+{
+    /// <summary>The settings for a policy from release 1.3.0 or earlier. An upgrade can tighten them, but never loosens them.</summary>
+    public PolicySettings StoredSettings => ReleasedSettings with { ProtectsRootLogins = Settings.ProtectsRootLogins };
+
+    /// <summary>The most that a worker accepts along with the preset.</summary>
+    public PolicySettings LoosestSettings => Settings with { ProtectsRootLogins = false };
+}
 
 /// <summary>The presets in <c>policies/presets</c>.</summary>
 public static class PolicyPresetCatalog
@@ -18,6 +25,9 @@ public static class PolicyPresetCatalog
     public const string Team = "team";
 
     public const string Strict = "strict";
+
+    // Its text is part of the digest that stored plans and grants refer to, so never edit it.
+    private const string ReleasedTeamFile = "policies/presets/team-1.3.yaml";
 
     private const int DigestLength = 16;
 
@@ -32,18 +42,28 @@ public static class PolicyPresetCatalog
 
     internal static PolicyPreset Get(string name) => Presets.Value[name];
 
+    /// <summary>Identifies what a preset supplies to a policy. A policy whose settings mean what they did in 1.3.0 keeps its digest.</summary>
+    internal static string ComputeDigest(PolicyPreset preset, RawMapReader file, PolicySettings settings)
+    {
+        if (settings == PolicySettingCatalog.ApplyOverrides(preset.ReleasedSettings, file))
+            return preset.Digest;
+        return Hash([preset.Digest, .. PolicySettingCatalog.ListValues(settings).Select(s => $"{s.Name}: {s.Value}")]);
+    }
+
     private static PolicyPreset LoadPreset(string name)
     {
-        var settings = PolicyData.ReadShippedFile($"policies/presets/{name}.yaml");
+        var current = PolicyData.ReadShippedFile($"policies/presets/{name}.yaml");
+        var released = name == Team ? PolicyData.ReadShippedFile(ReleasedTeamFile) : current;
         var credentialFiles = PolicyData.ReadShippedFile("policies/credential-files.yaml");
-        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', PolicyData.Default.Text, settings, credentialFiles)));
-        var implied = PolicySettingCatalog.ApplyOverrides(PolicySettings.Strict, Parse(settings));
         return new PolicyPreset(
-            implied,
-            name == Team ? PolicySettingCatalog.ApplyOverrides(implied, Parse(WrittenPresetSettings.LoosestTeamPolicyText)) : implied,
+            PolicySettingCatalog.ApplyOverrides(PolicySettings.Strict, Parse(current)),
+            PolicySettingCatalog.ApplyOverrides(PolicySettings.Strict, Parse(released)),
             CredentialFileDetector.ShippedPatterns,
-            Convert.ToHexStringLower(digest)[..DigestLength]);
+            Hash([PolicyData.Default.Text, released, credentialFiles]));
     }
+
+    private static string Hash(string[] parts) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))))[..DigestLength];
 
     private static RawMapReader Parse(string text)
     {

@@ -58,6 +58,10 @@ public static class PolicySettingCatalog
     public static ImmutableArray<(string Name, string Value)> ListValues(PolicySettings settings) =>
         [.. All.Select(s => (s.Name, s.IsRelaxed(settings) ? s.RelaxedValue : s.StrictValue))];
 
+    /// <summary>Returns each setting that a change relaxes, with its new value.</summary>
+    public static ImmutableArray<(string Name, string Value)> ListLooser(PolicySettings before, PolicySettings after) =>
+        [.. All.Where(s => s.IsRelaxed(after) && !s.IsRelaxed(before)).Select(s => (s.Name, s.RelaxedValue))];
+
     /// <summary>Returns the settings with the values that a validated file sets.</summary>
     internal static PolicySettings ApplyOverrides(PolicySettings settings, RawMapReader file) =>
         All.Aggregate(settings, (result, s) =>

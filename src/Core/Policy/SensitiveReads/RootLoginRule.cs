@@ -13,6 +13,8 @@ internal static class RootLoginRule
     public static bool AppliesTo(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         data.GetApprovalSettings(profile).ProtectsRootLogins && HasRootLogin(step);
 
+    public static bool IsReasonOf(PolicyDecision decision) => decision.Rules.Any(rule => rule.Id == RuleId);
+
     public static RuleHit? FindHit(PolicyQuestion question, PolicyData data)
     {
         if (!question.HasRootLogin || data.GetApprovalSettings(question.Profile) is not { ProtectsRootLogins: true } settings)

@@ -33,8 +33,8 @@ internal static class PolicyTextEditor
 
     /// <summary>Returns the policy with the entries at the start of a section, or the same instance if the result would be invalid.</summary>
     public static PolicyData AddEntries(PolicyData policy, string section, IReadOnlyList<string> entries) =>
-        entries.Count > 0 && RunbookDialect.ReadYaml(policy.Text, new RunbookProblemCollector()) is RawMap root
-            ? PolicyData.LoadAllowingWarnings(InsertEntries(policy.Text, root, section, entries), out _, policy.Source) ?? policy
+        entries.Count > 0 && RunbookDialect.ReadYaml(policy.ExplicitText, new RunbookProblemCollector()) is RawMap root
+            ? PolicyData.LoadAllowingWarnings(InsertEntries(policy.ExplicitText, root, section, entries), out _, policy.Source) ?? policy
             : policy;
 
     private static string InsertEntries(string text, RawMap root, string section, IReadOnlyList<string> entries)

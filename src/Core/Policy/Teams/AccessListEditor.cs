@@ -28,7 +28,7 @@ public static class AccessListEditor
     {
         if (policy.DenyAllReason is not null) return (null, LayoutProblem);
         // The strict preset equals the built-in policy, and keeps following it through upgrades.
-        var text = policy.Revision == PolicyData.Default.Revision ? PresetSwitcher.FormatPolicy(PolicyPresetCatalog.Strict) : policy.Text;
+        var text = policy.Revision == PolicyData.Default.Revision ? PresetSwitcher.FormatPolicy(PolicyPresetCatalog.Strict) : policy.ExplicitText;
         var root = PolicyYamlWriter.Read(text);
         var lines = text.TrimEnd('\n').Split('\n').ToList();
         var added = PolicyYamlWriter.FormatSection(Section, new RawList(1, [ToYaml(entry)])).TrimEnd('\n').Split('\n');
@@ -50,8 +50,8 @@ public static class AccessListEditor
     public static (PolicyData? Policy, string? Problem) Remove(PolicyData policy, string id)
     {
         if (policy.DenyAllReason is not null) return (null, LayoutProblem);
-        var root = PolicyYamlWriter.Read(policy.Text);
-        var lines = policy.Text.TrimEnd('\n').Split('\n').ToList();
+        var root = PolicyYamlWriter.Read(policy.ExplicitText);
+        var lines = policy.ExplicitText.TrimEnd('\n').Split('\n').ToList();
         var item = PolicyYamlWriter.GetItems(root, Section).OfType<RawMap>().First(map => map.GetText("id") == id);
         if (!lines[item.Line - 1].TrimStart().StartsWith('-')) return (null, LayoutProblem);
         lines.RemoveRange(item.Line - 1, FindEnd(root, lines, item) - item.Line + 1);
@@ -62,15 +62,17 @@ public static class AccessListEditor
     /// <summary>Repeats a change on a newer policy, if it only added one entry. Otherwise returns null.</summary>
     public static PolicyData? Rebase(PolicyData former, PolicyData proposed, PolicyData current)
     {
-        if (proposed.AccessRules is not [.., { Entry: var added }] || Add(former, added).Policy?.Revision != proposed.Revision) return null;
-        return Add(current, added).Policy;
+        if (proposed.AccessRules is not [.., { Entry: var added }]) return null;
+        // A proposal does not record whether the text that it replaces had the whole preset.
+        PolicyData[] readings = [former, PolicyData.LoadStored(former.Text, out _)!];
+        return readings.Any(reading => Add(reading, added).Policy?.Revision == proposed.Revision) ? Add(current, added).Policy : null;
     }
 
     internal static string ComputeRevisionWithoutList(PolicyData policy)
     {
         using var digest = new DigestWriter("cavra.policy-without-access.v1");
         digest.WriteString(FormatOtherSections(PolicyYamlWriter.Read(policy.Text)));
-        return digest.WriteString(PolicyPresetCatalog.Get(policy.Preset!).Digest).ComputeDigest();
+        return digest.WriteString(policy.PresetDigest).ComputeDigest();
     }
 
     private static void RemoveHeading(RawMap root, List<string> lines)

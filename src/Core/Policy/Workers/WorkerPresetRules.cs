@@ -16,7 +16,9 @@ public static class WorkerPresetRules
     /// <summary>What is wrong with a worker that lacks <see cref="Capability"/>, and the fix. The text follows the worker's name.</summary>
     public const string Problem = "does not accept the team preset; restart it with `--policy team` (CAVRA_WORKER__POLICY=team)";
 
-    private static readonly Lazy<PolicyData> TeamPolicy = new(() => PolicyData.Load(WrittenPresetSettings.LoosestTeamPolicyText, out _)!);
+    private const string LoosestTeamPolicy = "preset: team\nsettings: {root_logins: ordinary}\n";
+
+    private static readonly Lazy<PolicyData> TeamPolicy = new(() => PolicyData.Load(LoosestTeamPolicy, out _)!);
 
     /// <summary>Returns whether the policy has any of the approval settings of <c>team</c>, whichever preset it names.</summary>
     public static bool IsConsentRequired(PolicyData policy) =>
@@ -37,6 +39,11 @@ public static class WorkerPresetRules
     /// <param name="label">The worker's <see cref="WorkerPolicyLabel"/>.</param>
     public static bool FollowsPreset(string? label, ImmutableArray<string> capabilities, PolicyData active) =>
         label == WorkerPolicyLabel.Default && active.OnlyTightensPreset && capabilities.Contains(Capability);
+
+    /// <summary>Returns whether a worker's own policy file gets the whole preset, as the same file does on the server.</summary>
+    /// <param name="label">The worker's <see cref="WorkerPolicyLabel"/>.</param>
+    public static bool UsesWholePreset(string? label, PolicyData active, bool isNewInstallation) =>
+        WorkerPolicyLabel.IsForFile(label) && (isNewInstallation || (label == WorkerPolicyLabel.ForFile(active) && active.WithheldSettings.IsEmpty));
 
     /// <summary>Returns the policy that a worker without a policy file applies to a run that it has accepted.</summary>
     public static PolicyData GetShippedPolicy(WorkerRequirements requirements) =>

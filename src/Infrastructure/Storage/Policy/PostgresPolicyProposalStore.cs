@@ -30,7 +30,8 @@ internal sealed class PostgresPolicyProposalStore(DatabaseExecutor database)
 
     private const string MarkAcceptedSql = """
         , decided AS (
-            UPDATE policy_proposals SET state = $3, proposal = $4::jsonb, data = coalesce($7::text, data), former = coalesce($8::text, former)
+            UPDATE policy_proposals SET state = $3, proposal = $4::jsonb, data = coalesce($7::text, data), former = coalesce($8::text, former),
+                predates_whole_preset = predates_whole_preset AND data = coalesce($7::text, data)
             WHERE tenant_id = $1 AND proposal_id = $2 AND EXISTS (SELECT FROM won)
         )
         """;
@@ -97,13 +98,14 @@ internal sealed class PostgresPolicyProposalStore(DatabaseExecutor database)
     public Task<Registry<AcceptedPolicy>> LoadRegistryAsync(TenantId tenant, CancellationToken cancellationToken) => Database.QueryAsSystemAsync(
         DatabaseExecutor.CreateCommand(
             """
-            SELECT p.revision, q.data, q.proposal::text FROM policies p JOIN policy_proposals q USING (tenant_id, proposal_id) WHERE p.tenant_id = $1
+            SELECT p.revision, q.data, q.proposal::text, q.predates_whole_preset
+            FROM policies p JOIN policy_proposals q USING (tenant_id, proposal_id) WHERE p.tenant_id = $1
             """,
             tenant.Value),
         async (rows, token) =>
         {
             await rows.ReadAsync(token);
-            var policy = new AcceptedPolicy(rows.GetString(1), ReadDocument(rows, 2));
+            var policy = new AcceptedPolicy(rows.GetString(1), ReadDocument(rows, 2)) { PredatesWholePreset = rows.GetBoolean(3) };
             return new Registry<AcceptedPolicy>(
                 tenant, rows.GetInt64(0), new Dictionary<string, AcceptedPolicy> { [AcceptedPolicy.Name] = policy }.ToFrozenDictionary());
         },

@@ -102,6 +102,9 @@ public sealed record AssignFrame : SessionFrame
     /// </summary>
     [Id(20), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Policy { get; init; }
 
+    /// <summary>Whether <c>preset: team</c> in the worker's own policy file means the whole preset. Omitted if false.</summary>
+    [Id(1340), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool UsesWholePreset { get; init; }
+
     /// <summary>The person who started the run, for the audit log of a cluster or cloud. Omitted if no step uses one.</summary>
     [Id(100), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Requester { get; init; }
 }
