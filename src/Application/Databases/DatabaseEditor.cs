@@ -34,6 +34,9 @@ public sealed class DatabaseEditor(
         (ApiError.DatabasesFull, $"The inventory has reached the limit of {InventoryDatabase.MaxDatabasesPerTenant} databases."),
         "Another request is changing the databases. Reload them");
 
+    protected override InventoryDatabase ApplyDefaults(InventoryDatabase? before, InventoryDatabase target) =>
+        DatabaseTlsDefaults.Apply(before, target);
+
     protected override Refusal? ValidateSave(InventoryDatabase target, Registry<InventoryDatabase> inventory)
     {
         if (SharedFormatLevel < FormatFeature.Databases)

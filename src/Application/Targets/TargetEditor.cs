@@ -71,6 +71,9 @@ public abstract class TargetEditor<T>(
         return (remaining.Saved.IsEmpty ? null : remaining, refusal);
     }
 
+    /// <summary>Returns the target with the defaults that depend on what it replaces.</summary>
+    protected virtual T ApplyDefaults(T? before, T target) => target;
+
     /// <summary>Returns why a target cannot be saved in this inventory, or null. Its fields and credentials are checked separately.</summary>
     protected virtual Refusal? ValidateSave(T target, Registry<T> inventory) => null;
 
@@ -131,7 +134,7 @@ public abstract class TargetEditor<T>(
 
     private EditResult<T> BuildReplacement(T? before, T target, Registry<T> inventory)
     {
-        var next = before is null ? target : schema.KeepReadOnlyValues(before, target);
+        var next = ApplyDefaults(before, before is null ? target : schema.KeepReadOnlyValues(before, target));
         if ((ValidateFormatLevel(next) ?? ValidateSave(next, inventory) ?? ValidateCredentials(next, inventory.Tenant)) is { } refusal)
             return new(null, refusal);
         return new(before is not null && schema.ListChangedFields(before, next).IsEmpty ? before : next);

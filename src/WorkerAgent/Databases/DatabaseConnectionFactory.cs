@@ -118,8 +118,17 @@ internal sealed class DatabaseConnectionFactory(StepExecution step, DatabaseLogi
             var reason = _certificateProblem ?? route.TunnelError ?? (error as PostgresException)?.MessageText ?? error.GetBaseException().Message;
             throw new StepStartException(
                 error is DbException { SqlState: ['2', '8', ..] } ? StepReason.CredentialError : StepReason.Unreachable,
-                $"cannot connect to the database {_database.Name} at {_database.Endpoint} as {User}: {reason}");
+                $"cannot connect to the database {_database.Name} at {_database.Endpoint} as {User}: {reason}{SuggestPlainText(error)}");
         }
+    }
+
+    // Neither driver has a code for a server without TLS. It is a failure that the driver raises itself, without a cause.
+    private string SuggestPlainText(Exception error)
+    {
+        var mayLackTls = Options.Tls == TlsMode.Require && route.TunnelError is null && error is DbException { InnerException: null, SqlState: null };
+        return mayLackTls
+            ? $" (if the server has no TLS, turn it on, or put sslmode=disable in the URL with `cavra db edit {_database.Name} --url URL`)"
+            : "";
     }
 
     private string? ReadCredential(string id) =>

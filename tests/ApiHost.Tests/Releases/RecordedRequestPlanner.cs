@@ -77,6 +77,7 @@ internal sealed class RecordedRequestPlanner(TestApiServer host)
             read_credential = "cred-read",
             write_credential = "cred-write",
         });
+        await tenant.RemoveTlsChoiceAsync("shop");
         await PutAsync("clouds/aws", new { environment = "prod", provider = "aws", read_credential = "cred-read", write_credential = "cred-write" });
         await tenant.Approver.GetAsync("/api/v1/me");
         await tenant.Approver2.GetAsync("/api/v1/me");

@@ -86,7 +86,7 @@ public sealed record InventoryDatabase : IInventoryTarget, IRegistryItem<Invento
     string IInventoryTarget.Kind => TargetKindNames.Database;
 
     /// <inheritdoc/>
-    public ImmutableArray<string> ListIdentities() => [$"{Url} {JumpHost}"];
+    public ImmutableArray<string> ListIdentities() => [.. new[] { Url, Url.Split('?')[0] }.Distinct().Select(url => $"{url} {JumpHost}")];
 
     /// <inheritdoc/>
     public InventoryDatabase WithUpdateMetadata(TenantId tenant, long version, DateTimeOffset at, string by) =>

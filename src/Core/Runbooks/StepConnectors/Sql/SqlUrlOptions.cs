@@ -59,6 +59,9 @@ public sealed record SqlUrlOptions
 
     public TlsMode Tls { get; init; } = TlsMode.Prefer;
 
+    /// <summary>Whether the URL names a TLS mode.</summary>
+    public bool IsTlsChosen { get; init; }
+
     /// <summary>
     /// The file of CA certificates used to verify the server, or <see cref="SystemTrustStore"/>. Null also selects the system trust store.
     /// </summary>
@@ -117,7 +120,7 @@ public sealed record SqlUrlOptions
         {
             case "sslmode" when TlsModes.TryGetValue(value, out var mode):
             case "ssl-mode" when MySqlTlsModes.TryGetValue(value, out mode):
-                return this with { Tls = mode };
+                return this with { Tls = mode, IsTlsChosen = true };
             case "sslrootcert" or "ssl-ca" when value == SystemTrustStore || value.StartsWith('/'):
                 return this with { RootCertificate = value };
             case "channel_binding" when value is "require" or "prefer" or "disable":
