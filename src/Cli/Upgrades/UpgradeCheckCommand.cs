@@ -40,7 +40,7 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
         var active = await call.Client.Policy.GetAsync(call.CancellationToken);
         if (LoadPolicy(active) is { } policy)
         {
-            await CheckRunbooksAndRunsAsync(policy);
+            await CheckRunbooksAndRunsAsync(active, policy);
             await CheckProposalsAsync(active.Revision, policy.Revision);
         }
 
@@ -54,13 +54,13 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
     private PolicyData? LoadPolicy(PolicyInForce active)
     {
         if (active.Kept == PolicyKeepingValues.Shipped) return PolicyData.Default;
-        var policy = PolicyData.LoadAllowingWarnings(active.Data, out var problems, "the policy");
+        var policy = ActivePolicyReader.Load(active, out var problems);
         foreach (var problem in problems.Take(MaxFindingsPerItem))
             Add("policy", "active", new("invalid", $"Line {problem.Line}: {problem.Message} Correct the policy, and run this command again."));
         return policy;
     }
 
-    private async Task CheckRunbooksAndRunsAsync(PolicyData policy)
+    private async Task CheckRunbooksAndRunsAsync(PolicyInForce active, PolicyData policy)
     {
         var cluster = await call.Client.Cluster.GetAsync(call.CancellationToken);
         var serverFormat = cluster.Newest;
@@ -74,6 +74,8 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
         var runbooks = await ReadAsync(call.Client.Runbooks.ListAsync(call.CancellationToken).Where(runbook => !runbook.Retired.Exists));
         await CheckEachAsync("runbook", runbooks.ConvertAll(runbook => runbook.RunbookId),
             new RunbookUpgradeChecker(call.Client, planner, playbooks, schedules, isUpgraded).CheckAsync);
+        _findings.AddRange(await new RootLoginChecker(call.Client, planner, active).CheckAsync(schedules.SelectMany(s => s), call.CancellationToken));
+        if (!isUpgraded) _findings.AddRange(await new OAuthClientChecker(call.Client).CheckAsync(call.CancellationToken));
         var runs = new List<SessionView>();
         foreach (var state in new[] { "queued", "assigning_worker", "waiting_for_approval", "paused" })
         {
