@@ -100,8 +100,11 @@ public sealed class FileCopyService(ICopyChunkStore store, SealedValueService va
 
     private static Refusal? CheckDownload(Actor actor, SessionView run)
     {
-        if (FindDownload(run) is not { State: StepState.Succeeded })
+        if (FindDownload(run) is not { State: StepState.Succeeded } step)
             return Refusal.Create(ApiError.NoSuchFile, "This run is not a completed download.");
+        // An agent that acts for a person has that person's subject.
+        if (actor.Source == SessionSource.Agent && step.Copy is { RefusedPaths: null, Export: null })
+            return Refusal.Create(ApiError.PersonRequired, "An AI agent can fetch only its own downloads, which are checked for credentials.");
         return actor.Subject == run.RequestedBy ? null : Refusal.Create(ApiError.Forbidden, "Only the requester can fetch a download.");
     }
 

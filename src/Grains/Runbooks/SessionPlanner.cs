@@ -290,6 +290,7 @@ internal sealed partial class SessionPlanner(
             AsksWhenUnhealthy = request.Command is { AsksWhenUnhealthy: true },
             PausesOnFailure = request.Command is { PausesOnFailure: true } && format.Supports(FormatFeature.PausesOnFailure),
             IsWrapped = request.Command is { IsWrapped: true },
+            IsForAiAgent = request is { Command: not null, Actor.Source: SessionSource.Agent },
             Policy = policyData,
             Credentials = _credentials,
             Inventory = _inventory,

@@ -48,10 +48,34 @@ public sealed class FileCopyPlanTests
         plan.Requirements.Capabilities.ShouldContain(FileCopy.Capability);
     }
 
-    private static CompiledPlan Compile(FileCopy copy, PolicyData policy)
+    [Theory]
+    [InlineData("/srv/app/.env")]
+    [InlineData("/proc/1/root/etc/shadow")]
+    [InlineData("/srv/app/database.yml")]
+    public void Download_OfCredentialFile_IsRefusedOnlyToAnAgent(string path)
+    {
+        var policy = PolicyData.Load("preset: team\ncredential_files: [database.yml]\n", out _)!;
+
+        Compile(new(path), policy, isAgent: true).Problems.ShouldHaveSingleItem().Code.ShouldBe("person_required");
+        Compile(new(path), policy).Problems.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Download_OfAgent_IsCheckedOnTheHost_BeforeTheApprovalIfPolicyAllowsReads(bool allowsReads)
+    {
+        var (plan, problems) = Compile(new("/var/log/app.log"), allowsReads ? TeamPlanFixture.Team : PolicyData.Default, isAgent: true);
+
+        problems.ShouldBeEmpty();
+        plan!.Steps.Single().Copy!.RefusedPaths.ShouldNotBeNull().ShouldContain("pgpass");
+        plan.Steps.Single().InspectsItself.ShouldBe(allowsReads);
+    }
+
+    private static CompiledPlan Compile(FileCopy copy, PolicyData policy, bool isAgent = false)
     {
         var command = FileCopyCommand.AddCopy(new AdHocCommand("") { Hosts = ["web-1"] }, copy);
-        var request = TeamPlanFixture.CreateRequest(["{name: S, command: [df]}"]);
+        var request = TeamPlanFixture.CreateRequest(["{name: S, command: [df]}"]) with { IsForAiAgent = isAgent };
         return PlanCompiler.Compile(request with { Runbook = AdHocRunbookBuilder.BuildRunbook(command, out _)!, Policy = policy });
     }
 }

@@ -37,6 +37,24 @@ public sealed class PodCopyScriptTests : IDisposable
         (await File.ReadAllTextAsync(Directory.GetFiles(_folder).ShouldHaveSingleItem())).ShouldBe("old");
     }
 
+    [Theory]
+    [InlineData("echo a >file", 0)]
+    [InlineData("echo a >plain; ln -s plain file", 0)]
+    [InlineData("echo a >.env; ln -s .env file", 1)]
+    [InlineData("echo a >prod; ln -s prod .env; ln -s .env file", 1)]
+    [InlineData("echo a >.env; ln .env file", 1)]
+    [InlineData("echo '-----BEGIN RSA PRIVATE KEY-----' >file", 1)]
+    public async Task DownloadOfAgent_LeadsToCredentials_SendsNothing(string setup, int expectedExitCode)
+    {
+        using (var shell = Process.Start(new ProcessStartInfo("sh", ["-c", setup]) { WorkingDirectory = _folder })!)
+            await shell.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
+
+        var (exitCode, output) = await RunAsync(new("file") { Pod = "web", RefusedPaths = @"/\.env(/|$)" }, []);
+
+        exitCode.ShouldBe(expectedExitCode);
+        (output.Length == 0).ShouldBe(expectedExitCode != 0);
+    }
+
     private static FileCopy CreateUpload(string path) => new(path, new("", "a $file", Content.Length, "", "640")) { Pod = "web" };
 
     private async Task<(int ExitCode, byte[] Output)> RunAsync(FileCopy copy, byte[] input)

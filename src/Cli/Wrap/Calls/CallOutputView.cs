@@ -29,6 +29,8 @@ internal sealed class CallOutputView(CallContext context, long run, bool isTrans
     /// <summary>What a preview has printed last, which explains its failure.</summary>
     internal string PreviewTail { get; private set; } = "";
 
+    internal bool IsMasked => _hasRedactions && _hasMask;
+
     /// <summary>Returns how standard output differs from what the program wrote, or null.</summary>
     internal string? FindDamage()
     {
@@ -36,7 +38,7 @@ internal sealed class CallOutputView(CallContext context, long run, bool isTrans
             return "its output is too large, and was cut";
         if (_isBinary)
             return "its output is binary data, and only UTF-8 text arrives unchanged";
-        return _hasRedactions && _hasMask ? "secrets in its output were masked as ***" : null;
+        return IsMasked ? "secrets in its output were masked as ***" : null;
     }
 
     internal override void PrintStatus(string text) => context.Notify(text);

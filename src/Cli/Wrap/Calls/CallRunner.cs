@@ -158,9 +158,11 @@ internal sealed class CallRunner(CallContext context, WrappedCall call, CallAnce
         if (view.FindDamage() is { } damage)
         {
             Settle(record);
+            var advice = context.Settings.IsAgent && view.IsMasked
+                ? "The masked values are not for AI agents. To change a file, edit it in place, for example with sed -i."
+                : "To get a file, use scp or kubectl cp.";
             throw new NoResultException(
-                $"output_not_intact: run {run.Id} has ended with exit code {exitCode}, but {damage}. Do not use it as a copy of the data. "
-                    + "To get a file, use scp or kubectl cp.",
+                $"output_not_intact: run {run.Id} has ended with exit code {exitCode}, but {damage}. Do not use it as a copy of the data. {advice}",
                 $"the output of run {run.Id} was not intact");
         }
 

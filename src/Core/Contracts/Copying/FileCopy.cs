@@ -36,6 +36,9 @@ public sealed record FileCopy(string Path, [property: JsonIgnore(Condition = Jso
     /// <summary>The <c>COPY ... TO STDOUT</c> statement whose output is the download. Omitted unless it comes from a database.</summary>
     [Id(903), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Export { get; init; }
 
+    /// <summary>For an AI agent's download: the credential files that it must not lead to, as an extended regular expression.</summary>
+    [Id(904), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? RefusedPaths { get; init; }
+
     [JsonIgnore] public bool NeedsCluster => Pod is not null || IsOutput;
 
     public static int CountChunks(long size) => (int)((size + ChunkBytes - 1) / ChunkBytes);

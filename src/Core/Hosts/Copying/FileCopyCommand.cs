@@ -67,6 +67,8 @@ public static class FileCopyCommand
         ImmutableArray<string> values = copy.Upload is { } file
             ? [copy.Path, file.Id, file.Name, file.Size.ToString(CultureInfo.InvariantCulture), file.Sha256, file.Mode]
             : [copy.Path];
+        if (copy.RefusedPaths is { } refused)
+            values = [.. values, "refuses", refused];
         if (copy.Export is { } statement)
             return [.. values, "export", statement];
         return copy.NeedsCluster ? [.. values, copy.IsOutput ? "output" : "pod", copy.Pod ?? "", copy.Container ?? ""] : values;

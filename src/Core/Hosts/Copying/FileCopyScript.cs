@@ -15,7 +15,8 @@ internal static class FileCopyScript
         var request = copy.Upload is { } file
             ? FormatUpload(file, shouldVerify: call.Host!.Certificate)
             : FormattableString.Invariant($"max_bytes={FileCopy.MaxBytes}\ndownload");
-        var script = $"{call.Scripts.Load("mounts", "copy")}path={ShellQuoting.QuoteAlways(copy.Path)} {request}";
+        var guard = CredentialGuardScript.Format(copy, ShellQuoting.QuoteAlways(copy.Path));
+        var script = $"{guard}{call.Scripts.Load("mounts", "copy")}path={ShellQuoting.QuoteAlways(copy.Path)} {request}";
         return call with { Command = new() { Argv = [script], Shell = true }, ReadsInput = copy.Upload is not null };
     }
 

@@ -108,7 +108,7 @@ public static class InspectionScript
             : $"check_as {Quote(account)} \"$search_program\"\n";
     }
 
-    private static string ToExpression(string pattern) => "/" + string.Concat(pattern.Trim('/').Select(character => character switch
+    internal static string ToExpression(string pattern) => "/" + string.Concat(pattern.Trim('/').Select(character => character switch
     {
         '*' => "[^/]*",
         '?' => "[^/]",

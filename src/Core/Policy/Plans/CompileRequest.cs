@@ -84,6 +84,9 @@ public sealed record CompileRequest : PlanningRequest
     /// <inheritdoc cref="AdHocCommand.IsWrapped"/>
     public bool IsWrapped { get; init; }
 
+    /// <summary>Whether an AI agent sent the ad hoc command. Such plans are never cached.</summary>
+    public bool IsForAiAgent { get; init; }
+
     /// <summary>The active policy.</summary>
     public required PolicyData Policy { get; init; }
 

@@ -177,6 +177,7 @@ public sealed class PlanCompiler
     private void PlanPrivacy()
     {
         ReadSearchPlanner.AddInspections(_request, _steps);
+        AgentDownloadRule.Apply(_request, _steps, _problems);
         PrivacyPlanner.MarkSteps(_request, _steps);
     }
 

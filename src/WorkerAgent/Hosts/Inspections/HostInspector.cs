@@ -8,6 +8,7 @@ using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Hosts.Compose;
+using Cavra.Actors.WorkerAgent.Hosts.Copying;
 using Cavra.Actors.WorkerAgent.Hosts.Preview;
 using Cavra.Actors.WorkerAgent.Hosts.Probes;
 
@@ -34,6 +35,8 @@ internal sealed class HostInspector(
         if (_step.IsPreview && _change.HostChange?.Probe is not null && !readsOwnEdits && !RechecksProject)
             return await new HostProbeRunner(commands, invocation).PreviewAsync(cancellationToken);
         var report = await AskHostAsync(cancellationToken);
+        if (_change.Copy is { RefusedPaths: not null } download)
+            return AgentDownloadVerdict.Create(download, hasCredentials: report.GetValue("credential") is not null);
         if (!_change.Inspection!.Searches.IsDefault)
             return JudgeSearches(report);
         if (RechecksProject && FindNewUndoObstacle(report) is { } lost)

@@ -16,7 +16,7 @@ internal static partial class SessionMachine
             return false;
         var session = turn.Session;
         var progress = gate.StepNumbers.Where(number => session.Plan.Steps[number - 1].InspectsItself)
-            .Where(number => number == grantedStep || !session.Plan.Steps[number - 1].Inspection!.IsOnlyForGrant)
+            .Where(number => number == grantedStep || PrecedesApproval(session.Plan.Steps[number - 1]))
             .Select(number => session.Steps[number - 1])
             .FirstOrDefault(step => step.IsAhead && step.InspectedAttempt != step.Attempt);
         progress ??= EstimateRules.FindDue(session, gate, turn.DecisionContext);
@@ -35,6 +35,8 @@ internal static partial class SessionMachine
         turn.EmitEvent(started);
         return true;
     }
+
+    private static bool PrecedesApproval(PlannedStep step) => !step.Inspection!.IsOnlyForGrant || step.Copy is { RefusedPaths: not null };
 
     private static InspectionStarted CreateInspectionStarted(SessionTurn turn, int number)
     {
