@@ -5,15 +5,19 @@ using Cavra.Actors.Application.SinglePerson;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Approvals;
 
 /// <summary>Applies the voting rules that need data outside the run: service account tokens and break-glass access.</summary>
 public sealed class VoteAuthorizer(
-    IGrainFactory grains, ServiceAccountAuthorizer accounts, SecondIdentityGuard identities, SinglePersonMode singlePerson, VoteWithdrawer votes)
+    IGrainFactory grains, ServiceAccountAuthorizer accounts, SecondIdentityGuard identities, SinglePersonMode singlePerson, VoteWithdrawer votes,
+    IRegistryDirectory<BuiltInUser> users, IRestoreHold restore)
 {
     /// <summary>
     /// Returns the vote to send to the run. An admin votes under the ticket's active break-glass grant. An admin who is also an approver votes as an
@@ -22,6 +26,10 @@ public sealed class VoteAuthorizer(
     public async Task<EditResult<DecideStep>> AuthorizeVoteAsync(DecideStep vote, SessionView session)
     {
         var actor = vote.Actor;
+        // A vote in Slack needs no sign-in, and relies on the roles of the restored account.
+        var usesBuiltInAccount = actor.EmergencyLogin is null && users.Find(actor.Tenant, actor.Person) is not null;
+        if (usesBuiltInAccount && await restore.CheckAsync(CancellationToken.None) is { } held)
+            return new(null, held);
         if (accounts.HasCreatedTokenFor(actor, session.RequestedBy, session.CreatedAt))
             return EditResult<DecideStep>.FromRefusal(ApiError.SelfApproval,
                 $"You created a token for {session.RequestedBy}, so you cannot approve or reject its runs.");

@@ -63,6 +63,7 @@ internal sealed class DatabaseRestorer(DatabaseClient owner, DatabaseClient admi
         try
         {
             await owner.WithDatabase(staged).LoadAsync(dump);
+            if (hasData) facts = facts with { Revocations = await LaterRevocations.TryReadAsync(owner, manifest.CreatedAt) };
             var review = await RestoreFinisher.FinishAsync(owner.WithDatabase(staged), facts, hasData ? await ReadLastRunIdAsync() : 0);
             commitFiles();
             // PostgreSQL refuses to rename a database that a server still uses.

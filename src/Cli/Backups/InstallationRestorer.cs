@@ -30,6 +30,9 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
     /// <summary>After the restore, the lines that tell the operator what to review.</summary>
     internal List<string> Review { get; private set; } = [];
 
+    /// <summary>After the restore, where the installation and its database are.</summary>
+    internal BackupLocations Restored => locations with { Database = _connectionString };
+
     internal async Task RestoreAsync(bool shouldReplace)
     {
         var database = await ValidateAsync(shouldReplace);
@@ -193,10 +196,25 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
         if (previous is not null) _printer.PrintLine($"The previous database is now named {previous}.");
     }
 
+    private async Task<LaterRevocations?> TryReadEmbeddedRevocationsAsync()
+    {
+        if (locations.FindEmbeddedHome() is not { } home) return null;
+        try
+        {
+            await using var replaced = await EmbeddedDatabase.OpenAsync(_runner, home);
+            return await LaterRevocations.TryReadAsync(replaced.Client, backup.Manifest.CreatedAt);
+        }
+        catch (Exception error) when (error is CliFailureException or IOException)
+        {
+            return null;
+        }
+    }
+
     private async Task RestoreEmbeddedAsync(string dump, StagedDirectory data)
     {
         if (locations.FindEmbeddedHome() is { } current && EmbeddedDatabase.FindSocketDirectory(current) is not null)
             throw CliFailureException.WithCode("instance_running", $"PostgreSQL is running in {current}. Stop it first: {context.CommandName} down");
+        var facts = _facts with { Revocations = await TryReadEmbeddedRevocationsAsync() };
         var user = Environment.IsPrivilegedProcess ? await _runner.RunOrFailAsync(["stat", "-Lc", "%U", locations.Data.Root]) : Environment.UserName;
         if (user == "root") user = (await _runner.RunAsync(["id", "postgres"])).ExitCode == 0 ? "postgres" : "nobody";
         var isReachable = (await _runner.RunAsync(PostgresProgramLocator.AsUser(user, "test", "-x", data.Root))).ExitCode == 0;
@@ -206,7 +224,7 @@ internal sealed class InstallationRestorer(CliContext context, BackupReader back
         await using (var embedded = await EmbeddedDatabase.OpenAsync(_runner, home))
         {
             var database = await DatabaseRestorer.InspectAsync(embedded.Client, canUseSuperuser: false);
-            (_, Review) = await database.RestoreAsync(dump, backup.Manifest, _facts, commitFiles: () => { });
+            (_, Review) = await database.RestoreAsync(dump, backup.Manifest, facts, commitFiles: () => { });
         }
 
         var locationFile = Path.Combine(data.Root, PrivateDatabaseLocation.LocationFileName);

@@ -7,8 +7,13 @@ namespace Cavra.Actors.Cli.Backups;
 /// <param name="BackupAt">When the backup was made, or null if only its content can tell.</param>
 internal sealed record RestoreFacts(DateTimeOffset At, DateTimeOffset? BackupAt, string User)
 {
+    /// <summary>What the replaced database says about the time since the backup. Null if it is lost.</summary>
+    internal LaterRevocations? Revocations { get; init; }
+
     internal static RestoreFacts Create(CliContext context, DateTimeOffset? backupAt) =>
-        new(context.Time.GetUtcNow(), backupAt, context.GetVariable("SUDO_USER") ?? Environment.UserName);
+        new(context.Time.GetUtcNow(), backupAt, GetUser(context));
+
+    internal static string GetUser(CliContext context) => context.GetVariable("SUDO_USER") ?? Environment.UserName;
 }
 
 /// <summary>
@@ -19,7 +24,12 @@ internal static class RestoreFinisher
     private const long MinSkippedRunIds = 1000;
 
     private static readonly string[] ClearedTables =
-        ["oauth_tokens", "oauth_authorizations", "user_sign_ins", "user_invitations", "confirmations", "emergency_logins", "provider_keys"];
+    [
+        "oauth_tokens", "oauth_authorizations", "user_sign_ins", "user_invitations", "confirmations", "emergency_logins", "provider_keys",
+        "agent_tokens",
+    ];
+
+    private static readonly string[] HeldTables = ["user_accounts", "accounts", "hooks"];
 
     /// <summary>Returns the lines that tell the operator what to review.</summary>
     /// <param name="lastUsedRunId">The last run ID of the replaced database, or 0 if it is lost.</param>
@@ -33,7 +43,7 @@ internal static class RestoreFinisher
         [
             .. ClearedTables.Where(database.Has).Select(table => $"DELETE FROM {table}"),
             BuildRunIdSql(facts.At - backupAt, lastUsedRunId),
-            BuildAuditSql(id, summary),
+            BuildAuditSql(RestoreNames.Action, id, summary),
         ];
         if (database.Has("grants.restored_at")) statements.Add("UPDATE grants SET restored_at = now() WHERE restored_at IS NULL");
         if (database.Has("user_accounts.is_invitation_due")) statements.Add("UPDATE user_accounts SET is_invitation_due = false");
@@ -43,8 +53,36 @@ internal static class RestoreFinisher
         if (database.Has("schedules")) statements.Add("UPDATE schedules SET decided_at = greatest(decided_at, now()), starting_for = NULL");
         if (database.Has("hook_waiting")) statements.Add("DELETE FROM hook_waiting");
         if (database.Has("run_comments")) statements.Add(BuildCommentSql(id, summary));
+        List<string> revoked = ["Cavra cannot tell what was revoked, disabled or removed after the backup."];
+        if (facts.Revocations is { } later && await later.AppliesToAsync(database))
+        {
+            revoked = await later.DescribeAsync(database);
+            statements.AddRange(later.ListStatements());
+        }
+
+        statements.Add(BuildHoldSql(database, id, string.Join('\n', revoked.Prepend(summary))));
         await database.QueryAsync($"BEGIN; {string.Join(";\n", statements)}; COMMIT;");
-        return await RestoreReviewReader.ReadLinesAsync(database);
+        const string Done = "Recorded the restore, suspended grants, and ended built-in sign-ins, invitations and emergency logins.";
+        return [Done, .. revoked, .. await RestoreReviewReader.ReadLinesAsync(database)];
+    }
+
+    /// <summary>Records an action for the installation and for each tenant.</summary>
+    internal static string BuildAuditSql(string action, string id, string summary) => $"""
+        INSERT INTO audit_log (tenant_id, at, actor, action, object, outcome, detail)
+        SELECT tenant_id, now(), '{RestoreNames.Actor}', '{action}', {QuoteText(id)}, 'ok', {QuoteText(summary)}
+        FROM (SELECT '' AS tenant_id UNION SELECT DISTINCT tenant_id FROM audit_log UNION SELECT tenant_id FROM directory_subjects) tenants
+        ORDER BY tenant_id
+        """;
+
+    /// <summary>Makes tokens and accounts wait, if there are any. The entry names people of all tenants, so no tenant gets a copy.</summary>
+    private static string BuildHoldSql(RestoredDatabase database, string id, string detail)
+    {
+        var conditions = HeldTables.Where(database.Has).Select(table => $"EXISTS (SELECT FROM {table})").Append("false");
+        return $"""
+            INSERT INTO audit_log (tenant_id, at, actor, action, object, outcome, detail)
+            SELECT '', now(), '{RestoreNames.Actor}', '{RestoreNames.HeldAction}', {QuoteText(id)}, 'ok', {QuoteText(detail)}
+            WHERE {string.Join(" OR ", conditions)}
+            """;
     }
 
     private static async Task<DateTimeOffset> ReadLastActivityAsync(RestoredDatabase database)
@@ -65,13 +103,6 @@ internal static class RestoreFinisher
         return FormattableString.Invariant(
             $"SELECT setval('session_ids', greatest(last_value + {seconds}, {lastUsed}) + {MinSkippedRunIds}) FROM session_ids");
     }
-
-    private static string BuildAuditSql(string id, string summary) => $"""
-        INSERT INTO audit_log (tenant_id, at, actor, action, object, outcome, detail)
-        SELECT tenant_id, now(), '{RestoreNames.Actor}', '{RestoreNames.Action}', {QuoteText(id)}, 'ok', {QuoteText(summary)}
-        FROM (SELECT '' AS tenant_id UNION SELECT DISTINCT tenant_id FROM audit_log UNION SELECT tenant_id FROM directory_subjects) tenants
-        ORDER BY tenant_id
-        """;
 
     private static string BuildCommentSql(string id, string summary)
     {

@@ -32,11 +32,11 @@ internal static class RestoreReviewReader
         List<string> lines = [];
         foreach (var (_, heading, sql) in Sections.Where(section => database.Has(section.Table)))
         {
-            var rows = (await database.QueryAsync(sql)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            var rows = await database.ListAsync(sql);
             if (rows.Length > 0) lines.AddRange([$"  {heading}", .. rows.Select(row => "    " + row)]);
         }
 
-        if (lines.Count > 0) lines.Insert(0, "Anything that was revoked, disabled or removed after the backup works again. Review:");
-        return ["Recorded the restore, suspended grants, and ended built-in sign-ins, invitations and emergency logins.", .. lines];
+        if (lines.Count > 0) lines.Insert(0, "Review what the backup brings back:");
+        return lines;
     }
 }

@@ -24,5 +24,7 @@ internal sealed class RestoredDatabase(DatabaseClient client, string schema, Has
     /// <param name="name"><c>TABLE</c> or <c>TABLE.COLUMN</c>.</param>
     internal bool Has(string name) => names.Contains(name);
 
+    internal async Task<string[]> ListAsync(string sql) => (await QueryAsync(sql)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
     internal Task<string> QueryAsync(string sql) => client.QueryAsync($"SET search_path = {DatabaseClient.QuoteName(schema)}; {sql}");
 }

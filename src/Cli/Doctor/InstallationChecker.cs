@@ -2,6 +2,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Installation.Diagnostics;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Doctor;
@@ -34,6 +35,10 @@ internal static class InstallationChecker
         catch (CliFailureException error) when (error.Code == ApiError.NotFound)
         {
             checks.Add(new("api", DiagnosticStatus.Skipped, $"{server} runs an earlier release, which cannot check itself"));
+        }
+        catch (CliFailureException error) when (error.Code == ApiError.RestoreUnconfirmed)
+        {
+            checks.Add(new("restore", DiagnosticStatus.Failed, RestoreNames.HoldProblem, RestoreNames.ConfirmCommand + "  # on the server"));
         }
         catch (CliFailureException error)
         {

@@ -42,7 +42,7 @@ internal sealed class LocalServerChecker(ServerSettingsFiles settings, Cancellat
         {
             var database = DatabaseClient.FromConnectionString(AdminPrograms.CreateRunner(cancellationToken, CheckTimeout), connectionString);
             checks.Add(await CheckDatabaseAsync(database, databaseState));
-            if (!checks[^1].IsProblem) checks.Add(await CheckBackupAsync(database));
+            if (!checks[^1].IsProblem) checks.AddRange([await CheckBackupAsync(database), .. await CheckRestoreAsync(database)]);
             if (database.IsLocal && Directory.Exists(PostgresFolder)) checks.Add(CheckDisk(PostgresFolder));
         }
 
@@ -107,6 +107,19 @@ internal sealed class LocalServerChecker(ServerSettingsFiles settings, Cancellat
         catch (CliFailureException error)
         {
             return new(name, DiagnosticStatus.Warning, $"`cavra backup` cannot connect: {error.Message}", "sudo apt install postgresql-client");
+        }
+    }
+
+    private static async Task<DiagnosticCheck[]> CheckRestoreAsync(DatabaseClient database)
+    {
+        try
+        {
+            return await RestoreConfirmer.CheckAsync(database) is { } waiting ? [waiting] : [];
+        }
+        catch (CliFailureException)
+        {
+            // The backup check reports that psql cannot connect.
+            return [];
         }
     }
 

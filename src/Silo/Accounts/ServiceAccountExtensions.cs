@@ -1,5 +1,6 @@
 using Cavra.Actors.Accounts;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Silo.Registries;
 using Cavra.Actors.Silo.Settings;
 using Microsoft.Extensions.DependencyInjection;
@@ -14,6 +15,6 @@ internal static class ServiceAccountExtensions
     {
         ArgumentNullException.ThrowIfNull(settings);
         return services.AddHostedSingleton<IAccountDirectory, AccountDirectory>().AddTransient<ServiceAccountAuthorizer>()
-            .AddSingleton<ServiceAccountEditor>();
+            .AddSingleton<ServiceAccountEditor>().AddSingleton<IRestoreHold, RestoreHold>();
     }
 }

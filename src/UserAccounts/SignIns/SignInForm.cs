@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.UserAccounts.Data;
 using Cavra.Actors.UserAccounts.Pages;
 using Microsoft.AspNetCore.Http;
@@ -11,7 +12,7 @@ namespace Cavra.Actors.UserAccounts.SignIns;
 /// </summary>
 public sealed class SignInForm(
     UserAccountContext database, PasswordVerifier passwords, PasskeyVerifier passkeys, TicketProtector tickets, SignInAuditor audit,
-    UserAccountOptions options)
+    UserAccountOptions options, IRestoreHold restore)
 {
     /// <summary>Renders forms that post to the page's own URL.</summary>
     /// <param name="user">The person who must sign in, or null for anyone.</param>
@@ -51,6 +52,11 @@ public sealed class SignInForm(
             : await passwords.VerifyAsync(context, user?.Subject ?? context.GetField("username").Trim().ToLowerInvariant());
         if (outcome.User is null) return outcome;
         if (user is not null && outcome.User.Id != user.Id) return SignInOutcome.WrongPasskey;
+        if (await restore.CheckAsync(context.RequestAborted) is { } held)
+        {
+            await audit.RecordFailureAsync(context, outcome.User, "a restore waits for its confirmation");
+            return SignInOutcome.ForFailure(held.Detail);
+        }
 
         await audit.RecordAsync(context, outcome.User, "user.sign_in", $"{outcome.Method}: {purpose}");
         return outcome;

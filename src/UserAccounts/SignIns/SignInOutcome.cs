@@ -24,6 +24,6 @@ public sealed record SignInOutcome(UserAccount? User, string Method)
         "Too many attempts. Wait 15 minutes, or use a passkey or another browser in which you have signed in before.",
         StatusCodes.Status429TooManyRequests);
 
-    private static SignInOutcome ForFailure(string message, int status = StatusCodes.Status403Forbidden) =>
+    internal static SignInOutcome ForFailure(string message, int status = StatusCodes.Status403Forbidden) =>
         new(null, "") { Problem = Html.ForProblem(message), Status = status };
 }

@@ -4,7 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Cli.Tests.StandIn;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Testing.Postgres;
+using Npgsql;
 
 namespace Cavra.Actors.Cli.Tests.Backups;
 
@@ -63,6 +65,45 @@ public sealed class BackupRestoreTests
         cli.Out.ShouldContain("ada (tenant demo): admin, dba");
         (await target.ReadFirstColumnAsync("SELECT hostname FROM orleans.orleansmembershiptable")).ShouldBeEmpty();
         Directory.GetDirectories(Path.Combine(cli.Folder, "data"), ".restore-*").ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Restore_OverTheSameInstallation_KeepsLaterRevocations_AndWaitsForOneConfirmation()
+    {
+        await using var database = await TestDatabase.CreateAsync();
+        await database.ExecuteAsync("""
+            INSERT INTO user_accounts (id, tenant_id, user_name, roles, groups, created_at, security_stamp)
+            SELECT name, 'demo', name, '{admin}', '{}', now(), 's' FROM unnest('{ada,bob}'::text[]) name;
+            INSERT INTO account_registries VALUES ('demo', 1);
+            INSERT INTO accounts SELECT 'demo', name, '{"created_at": "2001-01-01", "tokens": [{"id": "tok-1", "expires_at": "2999-01-01"}]}'
+            FROM unnest('{ci,gone,off,rotated}'::text[]) name;
+            """);
+        using var cli = await CreateBackupAsync(database);
+        await database.ExecuteAsync("""
+            UPDATE user_accounts SET disabled_at = now() WHERE user_name = 'bob';
+            UPDATE accounts SET account = account || '{"enabled": false}' WHERE name = 'off';
+            UPDATE accounts SET account = jsonb_set(account, '{tokens,0,revoked_at}', '"2001-01-02"') WHERE name = 'rotated';
+            DELETE FROM accounts WHERE name = 'gone';
+            INSERT INTO audit_log (tenant_id, at, actor, action, object, outcome)
+            VALUES ('demo', now(), 'ada', 'account.remove', 'account:gone', 'ok'), ('demo', now(), 'ada', 'hook.secret', 'hook:alerts', 'ok');
+            """);
+        NpgsqlConnection.ClearAllPools();
+
+        (await cli.RunAsync("restore", "backup", "--settings", "etc", "--replace")).ShouldBe(0, cli.Error);
+
+        foreach (var name in await database.ReadFirstColumnAsync($"SELECT datname::text FROM pg_database WHERE datname ~ '^{database.Name}_'"))
+            await database.ExecuteAsync($"DROP DATABASE {name}");
+        cli.Out.ShouldContain("restore --confirm --settings");
+        (await database.ReadFirstColumnAsync("SELECT user_name FROM user_accounts WHERE disabled_at IS NULL")).ShouldBe(["ada"]);
+        const string Usable = "SELECT name FROM accounts WHERE account -> 'enabled' IS NULL AND account #> '{tokens,0,revoked_at}' IS NULL";
+        (await database.ReadFirstColumnAsync(Usable)).ShouldBe(["ci"]);
+
+        using var declining = new CliTestHarness { IsTerminal = true, CanPrompt = true, Input = "n\n" };
+        (await declining.RunAsync("restore", "--confirm", "--settings", Path.Combine(cli.Folder, "etc"))).ShouldBe(1, declining.Error);
+        declining.Out.ReplaceLineEndings(" ").ShouldMention("person bob ... account gone ... account off ... tok-1 of rotated ... hook:alerts ... ada");
+        (await database.ReadFirstColumnAsync(RestoreNames.SelectHoldSql)).Count.ShouldBe(1);
+        (await cli.RunAsync("restore", "--confirm", "--settings", "etc")).ShouldBe(0, cli.Error);
+        (await database.ReadFirstColumnAsync(RestoreNames.SelectHoldSql)).ShouldBeEmpty();
     }
 
     [Theory]

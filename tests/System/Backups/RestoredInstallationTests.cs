@@ -33,9 +33,11 @@ public sealed class RestoredInstallationTests : IDisposable
             .Replace("[uname]", "[uname], critical: true", StringComparison.Ordinal));
         var revived = await client.StartSessionAsync("INC-0", "rb-ask", "dev-flex");
         await client.WaitForEventAsync(revived, "approval.requested");
-        await RunCliAsync(installation, "account", "add", "deployer");
+        var kept = await AddAccountAsync(installation, "deployer");
+        var leaked = await AddAccountAsync(installation, "leaked");
         (await SystemTestCliRunner.RunCommandAsync(installation, _folder, "restore", "--finish")).Output.ShouldContain("instance_running");
         await RunCliAsync(installation, "backup", "backup");
+        await RunCliAsync(installation, "account", "token", "revoke", "leaked", leaked.Id);
         (await RunCliAsync(installation, "approve", $"{revived}")).ShouldNotContain("restored");
         await client.WaitForEndAsync(revived);
         var lost = await client.StartSessionAsync("INC-1", "rb-read", "dev-flex");
@@ -44,8 +46,12 @@ public sealed class RestoredInstallationTests : IDisposable
         await installation.ApiProcess.WaitForExitAsync(TestContext.Current.CancellationToken);
 
         File.Copy(Path.Combine(installation.Data.AnchorsDirectory, "anchor.log"), Path.Combine(_folder, "copied.log"));
-        (await RunCliAsync(installation, "restore", "backup", "--replace")).ShouldMention("deployer ... remote ... INC-0");
+        (await RunCliAsync(installation, "restore", "backup", "--replace")).ShouldMention($"{leaked.Id} ... deployer ... remote ... INC-0");
         await installation.StartApiAsync();
+        (await GetCallerAsync(installation, kept.Value)).ShouldMention("restore_unconfirmed");
+        (await RunCliAsync(installation, "restore", "--confirm")).ShouldMention($"{leaked.Id} ... Confirmed");
+        (await GetCallerAsync(installation, kept.Value)).ShouldMention("account:deployer");
+        (await GetCallerAsync(installation, leaked.Value)).ShouldMention($"{leaked.Id} ... revoked");
         var next = await client.StartSessionAsync("INC-2", "rb-read", "dev-flex");
 
         var events = (await client.WaitForEndAsync(next)).ConvertAll(item => item["event"]!.GetValue<string>());
@@ -74,7 +80,24 @@ public sealed class RestoredInstallationTests : IDisposable
         using var auditor = installation.CreateClient("auditor");
         var audit = JsonNode.Parse(await auditor.GetStringAsync(new Uri("/api/v1/audit?limit=200", UriKind.Relative)))!["items"]!.AsArray();
         audit.Select(entry => entry!["action"]!.GetValue<string>()).Where(action => action.StartsWith("installation.", StringComparison.Ordinal))
-            .ShouldBe(["installation.restore_signed", "installation.restore"]);
+            .ShouldBe(["installation.restore_confirmed", "installation.restore_signed", "installation.restore"], ignoreOrder: true);
+    }
+
+    private static async Task<string> GetCallerAsync(RunningInstallation installation, string token)
+    {
+        using var http = installation.CreateClient("viewer");
+        http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+        using var response = await http.GetAsync(new Uri("/api/v1/me", UriKind.Relative));
+        return await response.Content.ReadAsStringAsync();
+    }
+
+    private async Task<(string Id, string Value)> AddAccountAsync(RunningInstallation installation, string name)
+    {
+        await RunCliAsync(installation, "account", "add", name);
+        using var admin = installation.CreateClient("admin");
+        using var response = await admin.PostAsync(new Uri($"/api/v1/accounts/{name}/tokens", UriKind.Relative), null);
+        var created = JsonNode.Parse(await response.Content.ReadAsStringAsync())!;
+        return (created["id"]!.GetValue<string>(), created["secret"]!.GetValue<string>());
     }
 
     private async Task JoinWorkerAsync(RunningInstallation installation)

@@ -20,7 +20,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Diagnostics;
 /// <summary>The checks for <c>cavra doctor</c>. Callers see their own workers; only the admin tenant's admins see the server.</summary>
 internal sealed class DiagnosticEndpoints(
     IGrainFactory grains, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, PolicyDataProvider policy, IClusterFormat format,
-    IServiceProvider services)
+    IRestoreHold restore, IServiceProvider services)
 {
     private readonly ServerDiagnostics _server = ActivatorUtilities.CreateInstance<ServerDiagnostics>(services);
     private readonly ApproverDiagnostics _approvers = ActivatorUtilities.CreateInstance<ApproverDiagnostics>(services);
@@ -41,6 +41,8 @@ internal sealed class DiagnosticEndpoints(
         var workers = all.Where(w => w is { InProcess: false, Registered: true } && w.IsAvailableToTenant(actor.Tenant) && scope.CanRead(actor, w))
             .OrderBy(w => w.WorkerId.Value, StringComparer.Ordinal).ToList();
         List<DiagnosticCheck> checks = [];
+        if (await restore.CheckAsync(context.RequestAborted) is not null)
+            checks.Add(new("restore", DiagnosticStatus.Failed, RestoreNames.HoldProblem, RestoreNames.ConfirmCommand + "  # on the server"));
         if (actor.HasRole(Roles.Admin) && await adminTenant.IsAdminTenantAsync(actor.Tenant, context.RequestAborted))
         {
             var hiddenWorkers = all.Select(w => w.WorkerId.Value).Except(workers.Select(w => w.WorkerId.Value), StringComparer.Ordinal);

@@ -6,6 +6,7 @@ using Cavra.Actors.Application.Hooks;
 using Cavra.Actors.Domain.Hooks.Alerts;
 using Cavra.Actors.Domain.Hooks.Rules;
 using Cavra.Actors.Hooks;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Wire;
 
@@ -16,7 +17,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 /// </summary>
 internal sealed class HookDeliveryHandler(
     IHookDirectory hooks, HookDeliveryVerifier verifier, DeniedRequestAuditor audit, IGrainFactory grains, ApiSettings settings,
-    HookMetrics metrics) : IDisposable
+    HookMetrics metrics, IRestoreHold restore) : IDisposable
 {
     /// <summary>
     /// The maximum number of deliveries that this server handles concurrently. Excess deliveries are rejected, and providers retry them.
@@ -105,16 +106,23 @@ internal sealed class HookDeliveryHandler(
             return;
         }
 
-        var trace = RequestTrace.GetOrCreate(context);
-        var received = HookRequestFactory.CreateReceivedAlerts(
-            hook.Hook, ip, RouteAlerts(hook.Hook, parseResult.Alerts), RedactAndTruncateBody(body.Span)) with
+        if (await restore.CheckAsync(context.RequestAborted) is { } held)
         {
-            DeliveryKey = verification.DeduplicationKey,
-            TraceId = trace.TraceId,
-            Traceparent = trace.Traceparent,
-        };
-        var delivery = await grains.GetGrain<IHookReceiver>(hook.Hook.HookId).ReceiveDeliveryAsync(received);
-        metrics.RecordAcceptedDelivery(hook.Hook, delivery);
+            await RejectDeliveryAsync(context, ApiError.RestoreUnconfirmed, held.Detail);
+            return;
+        }
+
+        var received = HookRequestFactory.CreateReceivedAlerts(
+            hook.Hook, ip, RouteAlerts(hook.Hook, parseResult.Alerts), RedactAndTruncateBody(body.Span));
+        await AcceptDeliveryAsync(context, hook.Hook, received with { DeliveryKey = verification.DeduplicationKey });
+    }
+
+    private async Task AcceptDeliveryAsync(HttpContext context, Hook hook, ReceivedAlerts received)
+    {
+        var trace = RequestTrace.GetOrCreate(context);
+        var delivery = await grains.GetGrain<IHookReceiver>(hook.HookId)
+            .ReceiveDeliveryAsync(received with { TraceId = trace.TraceId, Traceparent = trace.Traceparent });
+        metrics.RecordAcceptedDelivery(hook, delivery);
         await ApiResponseWriter.WriteJsonAsync(context, delivery.Repeated ? StatusCodes.Status200OK : StatusCodes.Status202Accepted, delivery);
     }
 

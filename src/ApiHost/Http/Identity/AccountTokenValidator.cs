@@ -3,12 +3,13 @@ using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>Authenticates service account tokens. The token is looked up on every request, because it can be revoked at any time.</summary>
-internal sealed class AccountTokenValidator(IAccountDirectory directory, RequestRateLimiterCache budgets, WallClock clock)
+internal sealed class AccountTokenValidator(IAccountDirectory directory, RequestRateLimiterCache budgets, IRestoreHold restore, WallClock clock)
 {
     /// <summary>Returns true if the token has the service account token prefix. The token is not validated.</summary>
     public static bool IsServiceAccountToken(string token) => token.StartsWith(AccountTokenFormat.Prefix, StringComparison.Ordinal);
@@ -23,6 +24,8 @@ internal sealed class AccountTokenValidator(IAccountDirectory directory, Request
             return (null, new("account", "is unknown (it was deleted or belongs to another Cavra instance)"));
         if (CheckTokenAndAccountStatus(holder) is { } fault)
             return (null, fault);
+        if (await restore.CheckAsync(cancellationToken) is { } held)
+            return (null, new("account", held.Detail) { Code = ApiError.RestoreUnconfirmed, Account = holder.Actor });
         directory.RecordTokenUse(holder);
         var expires = holder.Account.ExpiresAt is { } accountExpiry && accountExpiry < holder.Token.ExpiresAt
             ? accountExpiry

@@ -32,6 +32,7 @@ public sealed record ApiError
     public static readonly ApiError NotEligible = Declare("not_eligible", 403, "You are not an eligible approver");
     public static readonly ApiError OriginNotAllowed = Declare("origin_not_allowed", 403, "Origin not allowed");
     public static readonly ApiError PersonRequired = Declare("person_required", 403, "This action must be performed by a human user");
+    public static readonly ApiError RestoreUnconfirmed = Declare("restore_unconfirmed", 403, "A restore waits for its confirmation");
     public static readonly ApiError RoleNotHeld = Declare("role_not_held", 403, "You do not have the selected role");
     public static readonly ApiError SelfApproval = Declare("self_approval", 403, "You cannot approve your own run");
     public static readonly ApiError ConfirmationRequired = Declare("confirmation_required", 403, "Confirm this request in the browser");

@@ -32,6 +32,13 @@ public sealed class RestoreLog
         DatabaseExecutor.CreateListReader(row => new UnsignedRestore(row.GetInt64(0), row.GetString(1), row.GetString(2))),
         cancellationToken);
 
+    public async Task<bool> IsAwaitingConfirmationAsync(CancellationToken cancellationToken)
+    {
+        var command = DatabaseExecutor.CreateCommand(RestoreNames.SelectHoldSql);
+        var holds = await _database.QueryAsSystemAsync(command, DatabaseExecutor.CreateListReader(row => row.GetString(0)), cancellationToken);
+        return holds.Count > 0;
+    }
+
     /// <summary>Writes the signed checkpoint to the audit log of every tenant that has the restore's entry.</summary>
     public Task RecordSignatureAsync(UnsignedRestore restore, string checkpoint, CancellationToken cancellationToken) =>
         _database.ExecuteBatchAsync(cancellationToken, DatabaseExecutor.CreateCommand(InsertSignedSql, restore.AuditId, restore.Id, checkpoint));
