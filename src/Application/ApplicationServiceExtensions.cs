@@ -8,6 +8,7 @@ using Cavra.Actors.Application.Policy;
 using Cavra.Actors.Application.Retention;
 using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Application.SampleData;
+using Cavra.Actors.Application.Schedules;
 using Cavra.Actors.Application.Teams;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -40,6 +41,7 @@ public static class ApplicationServiceExtensions
         .AddSingleton<SampleRunbookLoader>()
         .AddSingleton<TargetProposalService>()
         .AddSingleton<GrantOfferBuilder>()
+        .AddSingleton<ScheduleBlockFinder>()
         .AddSingleton<GrantRequestService>()
         .AddSingleton<GrantVariantPlanner>()
         .AddSingleton<GrantService>()

@@ -122,6 +122,7 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(Page<UserProposal>))]
 [JsonSerializable(typeof(UserList))]
 [JsonSerializable(typeof(UserChangeOutcome))]
+[JsonSerializable(typeof(UserRemovalPreview))]
 [JsonSerializable(typeof(InvitationAnswer))]
 [JsonSerializable(typeof(Page<PolicyProposal>))]
 [JsonSerializable(typeof(ClusterStatus))]

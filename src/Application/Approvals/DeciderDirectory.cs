@@ -12,7 +12,8 @@ namespace Cavra.Actors.Application.Approvals;
 
 /// <summary>Answers who can decide on a run, a proposal or a review. Disabled people and unredeemed invitations decide nothing.</summary>
 public sealed class DeciderDirectory(
-    ISubjectDirectory subjects, IRegistryDirectory<BuiltInUser> users, SinglePersonMode singlePerson, IClusterFormat format)
+    ISubjectDirectory subjects, IRegistryDirectory<BuiltInUser> users, SinglePersonMode singlePerson, IClusterFormat format,
+    IRemovedSubjects removals)
 {
     /// <inheritdoc cref="ISubjectDirectory.IsComplete"/>
     public bool IsComplete => subjects.IsComplete;
@@ -38,7 +39,7 @@ public sealed class DeciderDirectory(
 
     /// <summary>Returns whether a vote on an open request is no longer valid.</summary>
     public bool IsWithdrawn(TenantId tenant, ApprovalVote vote) =>
-        users.Find(tenant, vote.Owner ?? vote.By) is { State: UserState.Disabled } || (vote.Basis == VoteBasis.TeamOfTwo && !IsTeamOfTwo(tenant));
+        removals.DescribeRemoval(tenant, vote.By, vote.Owner) is not null || (vote.Basis == VoteBasis.TeamOfTwo && !IsTeamOfTwo(tenant));
 
     /// <summary>Returns why nobody could accept the person's proposal, or null.</summary>
     public async ValueTask<string?> DescribeMissingAdminAsync(TenantId tenant, string? proposer)

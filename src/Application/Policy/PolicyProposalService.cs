@@ -10,6 +10,7 @@ using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Policy;
@@ -21,7 +22,8 @@ public sealed class PolicyProposalService(
     PolicyDataProvider policy,
     IRegistryDirectory<AcceptedPolicy> acceptedPolicies,
     IClusterFormat clusterFormat,
-    TimeProvider time) : ProposalService<PolicyProposal>(store, time)
+    IRemovedSubjects removals,
+    TimeProvider time) : ProposalService<PolicyProposal>(store, removals, time)
 {
     internal static readonly Refusal PresetUnreadableRefusal = Refusal.Create(
         ApiError.ClusterUpgrading, "Older servers and workers cannot read a policy with a preset. Upgrade them first; see GET /api/v1/cluster.");

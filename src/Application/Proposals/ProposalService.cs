@@ -3,12 +3,13 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Proposals;
 
 /// <summary>The review workflow that all kinds of proposals share.</summary>
-public abstract class ProposalService<T>(IProposalStore<T> store, TimeProvider time)
+public abstract class ProposalService<T>(IProposalStore<T> store, IRemovedSubjects removals, TimeProvider time)
     where T : Proposal
 {
     protected static Refusal AlreadyDecidedRefusal { get; } =
@@ -25,6 +26,9 @@ public abstract class ProposalService<T>(IProposalStore<T> store, TimeProvider t
         if (proposal.State != ProposalState.Open) return new(null, AlreadyDecidedRefusal);
         if (state == ProposalState.Accepted)
         {
+            await removals.RefreshAsync(cancellationToken);
+            if (ProposalWithdrawer.FindReason(removals, author.Actor.Tenant, proposal) is { } reason)
+                return EditResult<T>.FromRefusal(ApiError.ProposalDecided, reason);
             proposal = Rebase(author.Actor.Tenant, proposal);
             var outcome = await BeginAcceptanceAsync(author, proposal, notes, cancellationToken);
             if (outcome is not null) return outcome;

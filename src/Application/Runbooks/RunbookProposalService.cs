@@ -3,13 +3,15 @@ using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Runbooks;
 
 /// <summary>Stores proposed runbooks, and the admins' decisions on them.</summary>
-public sealed class RunbookProposalService(IGrainFactory grains, IProposalStore<RunbookProposal> store, TimeProvider time)
-    : ProposalService<RunbookProposal>(store, time)
+public sealed class RunbookProposalService(
+    IGrainFactory grains, IProposalStore<RunbookProposal> store, IRemovedSubjects removals, TimeProvider time)
+    : ProposalService<RunbookProposal>(store, removals, time)
 {
     /// <summary>Stores a validated proposal.</summary>
     public async Task<EditResult<RunbookProposal>> ProposeRunbookAsync(ChangeAuthor author, RunbookProposal request)

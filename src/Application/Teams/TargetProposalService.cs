@@ -8,6 +8,7 @@ using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sources;
+using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Teams;
@@ -15,7 +16,7 @@ namespace Cavra.Actors.Application.Teams;
 /// <summary>Applies the two-person rule to inventory changes that widen access.</summary>
 public sealed class TargetProposalService(
     IProposalStore<TargetProposal> store, IEnumerable<ITargetProposalEditor> editors, PolicyPresetService policies,
-    ISourceDirectory sources, TimeProvider time) : ProposalService<TargetProposal>(store, time)
+    ISourceDirectory sources, IRemovedSubjects removals, TimeProvider time) : ProposalService<TargetProposal>(store, removals, time)
 {
     /// <inheritdoc/>
     protected override async Task<EditResult<TargetProposal>?> BeginAcceptanceAsync(

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.People;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 
@@ -19,10 +20,10 @@ internal static class AccountCommands
             AccountEditCommand.Create(context),
             CreateListCommand(context),
             AccountResource.CreateShowCommand(context, "Show a service account's permissions, run limits and tokens", PrintAccount),
-            AccountResource.CreateRemoveCommand(context, "admin", "Remove a service account and its tokens"),
+            CreateRemoveCommand(context),
             CreateEnableOrDisableCommand(context, "enable", "Enable a disabled service account", "enabled"),
             CreateEnableOrDisableCommand(context, "disable", "Disable a service account\n"
-                + "Requests from the account are blocked. Runs that it has already started are not stopped.", "disabled"),
+                + "Requests from the account are blocked, and its runs that have not begun to make changes are withdrawn.", "disabled"),
             AccountTokenCommands.Create(context),
             CreateAiAgentControlCommand(context, "stop-agents", "Block all requests from AI agents\n"
                 + "Runs that AI agents have already started are not stopped. To lift the block, use `cavra account resume-agents`.", "stop"),
@@ -89,9 +90,26 @@ internal static class AccountCommands
             var account = reason is null
                 ? await resource.Enable.PostAsync(call.CancellationToken)
                 : await resource.Disable.PostAsync(new AccountReason { Reason = call.GetValue(reason) }, call.CancellationToken);
-            return call.Printer.PrintResponse(account, $"{account.Name} {pastTense}");
+            return PrintChange(call, account, pastTense);
         });
     }
+
+    private static Command CreateRemoveCommand(CliContext context)
+    {
+        var name = AccountResource.CreateNameArgument();
+        var command = new Command("remove", "Remove a service account and its tokens\nIts runs that have not begun to make changes are withdrawn.")
+        {
+            name,
+        };
+        return command.WithApiHandler(context, "admin", async call =>
+            PrintChange(call, await call.Client.Accounts[call.GetValue(name)].DeleteAsync(call.CancellationToken), "removed"));
+    }
+
+    private static int PrintChange(ApiCommandContext call, ServiceAccount account, string pastTense) => call.Printer.PrintResponse(account, () =>
+    {
+        call.Printer.PrintLine($"{account.Name} {pastTense}");
+        UserPrinter.PrintRevocation(call.Printer, account.Ended, account.ContinuingRuns);
+    });
 
     private static Command CreateAiAgentControlCommand(CliContext context, string name, string description, string verb)
     {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.People;
@@ -12,9 +13,7 @@ internal static class UserCommands
         new Command("list", "List the users").WithApiHandler(context, "admin", UserPrinter.PrintListAsync),
         CreateInviteCommand(context),
         CreateEditCommand(context),
-        AddChangeHandler(
-            context, new("disable", "End a user's sign-ins, tokens, grants and pending votes"),
-            (call, name, reason) => call.Client.Users[name].Disable.PostAsync(new UserReason { Reason = reason }, call.CancellationToken)),
+        CreateDisableCommand(context),
         AddChangeHandler(
             context, new("enable", "Let a disabled user sign in again"),
             (call, name, reason) => call.Client.Users[name].Enable.PostAsync(new UserReason { Reason = reason }, call.CancellationToken)),
@@ -86,6 +85,23 @@ internal static class UserCommands
                 Reason = reason,
             };
             return call.Client.Users[name].Edit.PostAsync(request, call.CancellationToken);
+        });
+    }
+
+    private static Command CreateDisableCommand(CliContext context)
+    {
+        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask, even if schedules will stop" };
+        var command = new Command("disable", "End a user's sign-ins, requests, tokens, grants and pending votes\n"
+            + "It first names the schedules that will stop, and at a terminal then asks. Runs that have begun to make changes continue.") { yes };
+        return AddChangeHandler(context, command, async (call, name, reason) =>
+        {
+            var user = call.Client.Users[name];
+            var stopping = (await user.Removal.GetAsync(call.CancellationToken)).Schedules;
+            foreach (var block in stopping) call.Printer.PrintStatus($"schedule {block.Schedule} will stop: {block.Reason} {block.Remedy}");
+            var shouldAsk = stopping.Count > 0 && !call.GetValue(yes) && TerminalPrompt.IsAvailable(context);
+            if (shouldAsk && !await TerminalPrompt.ConfirmAsync(context, $"Disable {name}?", call.CancellationToken))
+                throw new CliFailureException($"{name} was not disabled.");
+            return await user.Disable.PostAsync(new UserReason { Reason = reason }, call.CancellationToken);
         });
     }
 

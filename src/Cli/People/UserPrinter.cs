@@ -44,8 +44,18 @@ internal static class UserPrinter
         var user = outcome.User;
         var groups = user.Groups.Count == 0 ? "" : "; groups: " + string.Join(", ", user.Groups);
         call.Printer.PrintLine($"{user.Name}: {user.State} ({string.Join(", ", user.Roles.DefaultIfEmpty("no role"))}{groups})");
-        foreach (var ended in outcome.Ended) call.Printer.PrintLine("ended " + ended);
+        PrintRevocation(call.Printer, outcome.Ended, outcome.ContinuingRuns);
+        foreach (var block in outcome.BlockedSchedules)
+            call.Printer.PrintLine($"schedule {block.Schedule} is blocked; see: {CliExecutable.Name} schedule show {block.Schedule}");
         await PrintDueLinkAsync(call, user);
+    }
+
+    /// <summary>Lists what removing a person or service account ended, and what it left running.</summary>
+    internal static void PrintRevocation(CliOutputPrinter printer, IEnumerable<string> ended, IEnumerable<long> continuingRuns)
+    {
+        foreach (var item in ended) printer.PrintLine("ended " + item);
+        foreach (var run in continuingRuns)
+            printer.PrintLine($"run {run} has begun to make changes, and continues; to stop it: {CliExecutable.Name} run cancel {run}");
     }
 
     /// <summary>Prints the user's invitation link, if it is waiting for the caller.</summary>

@@ -33,23 +33,32 @@ internal static class ScheduleCommands
             ("steps", schedule.OnlyReads ? "read-only steps only" : ""), ("ticket", schedule.TicketId),
             ("dates", FormatRecurrence(schedule)), ("quiet", schedule.Quiet.ToText()),
             ("catch up", schedule.CatchUp), ("state", FormatState(schedule)),
+            ("because", schedule.Blocked.Reason), ("remedy", schedule.Blocked.Remedy),
             ("owner", schedule.Owner), ("updated", $"{schedule.UpdatedAt.ToLocalTimeText()} by {schedule.UpdatedBy}"),
             .. ScheduleOutlookFormatter.FormatFields(schedule, call.Context.CommandName),
         ]);
         PrintRunTimes(call, schedule.Next);
     });
 
-    private static Command CreateListCommand(CliContext context) => Resource.CreateListCommand(
-        context,
-        "List schedules",
-        $"no schedules; add one with: {CliExecutable.Name} schedule add NAME --runbook ID --cron '0 3 * * *'",
-        new("SCHEDULE", s => s.Name),
-        new("RUNBOOK", s => s.RunbookId),
-        new("WHEN", FormatRecurrence),
-        new("NEXT", s => s.Next.Select(d => d.Local).FirstOrDefault() ?? ""),
-        new("LAST RUN", s => FormatTriggerResult(s.LastRun)),
-        new("APPROVAL", s => FormatCoverage(s.GrantOffer)) { IsWrapped = true },
-        new("STATE", FormatState));
+    private static Command CreateListCommand(CliContext context) =>
+        new Command("list", "List schedules").WithApiHandler(context, "viewer", async call =>
+        {
+            var schedules = await call.Client.Schedules.GetAllAsync(call.CancellationToken);
+            call.Printer.PrintPage(
+                schedules,
+                $"no schedules; add one with: {CliExecutable.Name} schedule add NAME --runbook ID --cron '0 3 * * *'",
+                new("SCHEDULE", s => s.Name),
+                new("RUNBOOK", s => s.RunbookId),
+                new("WHEN", FormatRecurrence),
+                new("NEXT", s => s.Next.Select(d => d.Local).FirstOrDefault() ?? ""),
+                new("LAST RUN", s => FormatTriggerResult(s.LastRun)),
+                new("APPROVAL", s => FormatCoverage(s.GrantOffer)) { IsWrapped = true },
+                new("STATE", FormatState));
+            if (call.Printer.IsJson) return ExitCodes.Ok;
+            foreach (var block in schedules.Items.Select(s => s.Blocked).Where(block => block.Exists))
+                call.Printer.PrintStatus($"{block.Schedule} is blocked: {block.Reason} {block.Remedy}");
+            return ExitCodes.Ok;
+        });
 
     private static Command CreateShowCommand(CliContext context)
     {
@@ -149,6 +158,8 @@ internal static class ScheduleCommands
 
     private static string FormatState(Schedule schedule)
     {
+        if (schedule.Blocked.Exists)
+            return schedule.Paused.Exists ? "blocked, and paused" : "blocked";
         if (schedule.Paused is { Exists: true } paused)
             return $"paused by {paused.By}: {paused.Reason}";
         return schedule.RefusedInARow > 0 ? $"rejected {schedule.RefusedInARow} times in a row" : "active";

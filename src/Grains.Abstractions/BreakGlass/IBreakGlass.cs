@@ -11,7 +11,7 @@ namespace Cavra.Actors.BreakGlass;
 /// A grant never overrides a policy <c>deny</c> and never lets the requester approve their own session. An auditor must review each grant
 /// before the next one can be opened.
 /// </remarks>
-[Alias("cavra.IBreakGlass"), Version(2)]
+[Alias("cavra.IBreakGlass"), Version(3)]
 public interface IBreakGlass : IGrainWithStringKey
 {
     /// <summary>Requests a grant as the first admin. If a grant with this ID already exists, returns that grant.</summary>
@@ -43,6 +43,10 @@ public interface IBreakGlass : IGrainWithStringKey
     /// <summary>Closes the emergency change record of a session that did not start.</summary>
     [Alias("Withdraw")]
     Task<BreakGlassReply> WithdrawEmergencyChangeAsync(Actor actor, SessionId session, string? traceId);
+
+    /// <summary>Ends the open grants that a removed admin requested or confirmed, and returns their IDs.</summary>
+    [Alias("EndForRemovedAdmins")]
+    Task<ImmutableArray<string>> EndForRemovedAdminsAsync();
 
     /// <summary>
     /// Returns the ID of the active grant for the ticket, or for any ticket if none is specified. Returns null if no grant is active.

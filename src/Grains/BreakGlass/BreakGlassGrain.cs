@@ -6,6 +6,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -18,7 +19,7 @@ namespace Cavra.Actors.Grains.BreakGlass;
 [GrainType("breakglass")]
 internal sealed partial class BreakGlassGrain(
     IBreakGlassStore store, IAuditLog audit, TimeProvider time, ILogger<BreakGlassGrain> log, IClusterFormat format,
-    DeciderDirectory? deciders = null)
+    DeciderDirectory? deciders = null, IRemovedSubjects? removals = null)
     : Grain,
         IBreakGlass,
         IRemindable
@@ -46,6 +47,7 @@ internal sealed partial class BreakGlassGrain(
     public async Task<BreakGlassReply> ConfirmGrantAsync(Actor actor, string id, string? traceId)
     {
         await EnsureLoadedAsync(id);
+        await EndForRemovedAdminsAsync();
         return await ExecuteCommandAsync(id, now => new BreakGlassCommand.Confirm(id, actor, now), actor, "break_glass.confirm", traceId);
     }
 
@@ -75,13 +77,25 @@ internal sealed partial class BreakGlassGrain(
         return await ExecuteCommandAsync(id, now => new BreakGlassCommand.Withdraw(id, now), actor, "emergency.withdraw", traceId);
     }
 
+    public async Task<ImmutableArray<string>> EndForRemovedAdminsAsync()
+    {
+        var open = ListGrants().Where(item => item.State is BreakGlassState.Requested or BreakGlassState.Active).ToList();
+        if (removals is null || open.Count == 0) return [];
+        await removals.RefreshAsync(CancellationToken.None);
+        var ids = open.Where(HasRemovedAdmin).Select(item => item.BreakGlassId).ToImmutableArray();
+        foreach (var id in ids)
+        {
+            var reply = await ExecuteCommandAsync(id, now => new BreakGlassCommand.End(id, now), Actor.ForSystem(Tenant), "break_glass.expire", null);
+            if (reply.Refusal is { } refusal) throw new StoreUnavailableException(refusal.Detail);
+        }
+
+        return ids;
+    }
+
     public Task<string?> FindActiveGrantIdAsync(string? ticketId)
     {
-        var now = GetTruncatedUtcNow();
-        return Task.FromResult(
-            _items.Values.FirstOrDefault(
-                i => !i.IsLogin && (ticketId is null || i.TicketId == ticketId) && i.ExpireIfDue(now).State == BreakGlassState.Active)?.BreakGlassId
-        );
+        var active = ListGrants().Where(item => item.State == BreakGlassState.Active && !HasRemovedAdmin(item));
+        return Task.FromResult(active.FirstOrDefault(item => ticketId is null || item.TicketId == ticketId)?.BreakGlassId);
     }
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
@@ -147,6 +161,16 @@ internal sealed partial class BreakGlassGrain(
         if (change != BreakGlassChange.ReviewOverdue) await UpdateReminderAsync();
         return new(updated);
     }
+
+    private IEnumerable<BreakGlassItem> ListGrants()
+    {
+        var now = GetTruncatedUtcNow();
+        return _items.Values.Where(item => !item.IsLogin).Select(item => item.ExpireIfDue(now));
+    }
+
+    private bool HasRemovedAdmin(BreakGlassItem item) =>
+        removals?.DescribeRemoval(Tenant, item.RequestedBy, item.RequestedByOwner) is not null
+        || (item.ConfirmedBy is { } second && removals?.DescribeRemoval(Tenant, second, item.ConfirmedByOwner) is not null);
 
     private bool HasReviewer(BreakGlassItem item) =>
         deciders?.HasOther(Tenant, Roles.Auditor, item.RequestedByOwner ?? item.RequestedBy, item.ConfirmedByOwner ?? item.ConfirmedBy) != false;

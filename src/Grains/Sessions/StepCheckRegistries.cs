@@ -6,6 +6,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Subjects;
 using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Grains.Sessions;
@@ -17,27 +18,32 @@ internal sealed class StepCheckRegistries(
     IRegistryDirectory<AcceptedPolicy> acceptedPolicies,
     InventoryDirectory inventory,
     bool isShared,
-    IOnCallDirectory? onCall = null) : IStepCheckSource
+    IOnCallDirectory? onCall = null,
+    IRemovedSubjects? removals = null) : IStepCheckSource
 {
     public DecisionContext AddToContext(DecisionContext context, TenantId tenant) => context with
     {
         Policy = policy.GetForTenant(tenant),
         Inventory = inventory.GetSnapshot(tenant),
         OnCall = onCall,
+        Removals = removals,
     };
 
     public async ValueTask<bool> TryCatchUpAsync(SessionCommand command)
     {
         var isNeeded = isShared && command switch
         {
-            CreateSession create => CanBeNewerThanCaches(create.Plan, command.Actor.Tenant),
+            CreateSession create => CanBeNewerThanCaches(create.Plan, command.Actor.Tenant) || SeemsRemoved(command.Actor),
             DecideStep { Approved: true } or AnswerStep or GiveDirective or RollBackSession or CancelSession { Backout: false } => true,
             _ => false,
         };
         if (!isNeeded) return true;
         try
         {
-            await Task.WhenAll(acceptedPolicies.RefreshAsync(CancellationToken.None), inventory.RefreshAsync(CancellationToken.None));
+            await Task.WhenAll(
+                acceptedPolicies.RefreshAsync(CancellationToken.None),
+                inventory.RefreshAsync(CancellationToken.None),
+                removals?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask);
             return true;
         }
         catch (StoreUnavailableException)
@@ -45,6 +51,9 @@ internal sealed class StepCheckRegistries(
             return false;
         }
     }
+
+    // Another server may just have added or enabled the account.
+    private bool SeemsRemoved(Actor actor) => removals?.DescribeRemoval(actor.Tenant, actor.Subject, actor.Owner) is not null;
 
     private bool CanBeNewerThanCaches(SessionPlan plan, TenantId tenant) =>
         !plan.PolicyRevision.StartsWith(policy.GetForTenant(tenant).DecisionRevision, StringComparison.Ordinal)

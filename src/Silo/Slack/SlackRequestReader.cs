@@ -10,6 +10,7 @@ using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.Silo.Slack;
 
@@ -17,6 +18,7 @@ namespace Cavra.Actors.Silo.Slack;
 internal sealed class SlackRequestReader(
     IApprovalReader approvals, IGrainFactory grains, UndoHistoryReader undos, RunAudience audience, ShellStateProtector shellState,
     PolicyDataProvider policy, SinglePersonMode singlePerson, ServiceAccountAuthorizer accounts, PrivateEditReader privateEdits,
+    IRemovedSubjects removals,
     SlackButtonChecker buttons)
 {
     /// <summary>Returns the request or its latest renewal, or null if its run is gone.</summary>
@@ -30,7 +32,8 @@ internal sealed class SlackRequestReader(
         item = item with
         {
             Steps = await shellState.DecryptStepsAsync(tenant, item.Steps),
-            RequesterProblem = accounts.GetBlockedReason(tenant, item.RequestedBy),
+            RequesterProblem = accounts.GetBlockedReason(tenant, item.RequestedBy)
+                ?? removals.DescribeRemoval(tenant, item.RequestedBy, item.RequestedByOwner),
         };
         var isVisible = await audience.CanViewAsync(tenant, run.SessionId, app.Teams, cancellationToken);
         return new(item, await undos.MarkIfUndoneAsync(run, cancellationToken))

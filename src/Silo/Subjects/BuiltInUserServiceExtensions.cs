@@ -1,7 +1,10 @@
 using Cavra.Actors.Application.People;
+using Cavra.Actors.Application.Proposals;
+using Cavra.Actors.Queries;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Registries;
 using Cavra.Actors.Storage.People;
+using Cavra.Actors.Storage.Sessions;
 using Cavra.Actors.Subjects;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -15,6 +18,10 @@ internal static class BuiltInUserServiceExtensions
         .AddTransient(s => s.GetRequiredService<BuiltInUserStore>().Proposals)
         .AddRegistryDirectory<BuiltInUser>(storage => new BuiltInUserStore(storage))
         .AddSingleton<SecondIdentityGuard>()
-        .AddSingleton<UserAccessRevoker>()
-        .AddHostedService<DisabledUserSweeper>();
+        .AddTransient<IActiveRunReader>(s => new ActiveRunReader(s.GetRequiredService<SiloStorage>().Storage))
+        .AddSingleton<IRemovedSubjects, RemovedSubjectDirectory>()
+        .AddSingleton<RunWithdrawer>()
+        .AddSingleton<ProposalWithdrawer>()
+        .AddSingleton<AccessRevoker>()
+        .AddHostedService<RemovedSubjectSweeper>();
 }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Schedules;
 using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.UserAccounts.Management;
@@ -25,8 +26,15 @@ public sealed record UserChange(UserAction Action, string Name)
 /// <summary>The outcome of a change to a user.</summary>
 /// <param name="User">The changed user, or null if the change waits for a second admin.</param>
 /// <param name="Proposal">The proposal that a second admin must accept, or null if the change was applied.</param>
-/// <param name="Ended">The service account tokens, grants and votes that disabling the user ended.</param>
-public sealed record UserChangeOutcome(BuiltInUser? User, UserProposal? Proposal, ImmutableArray<string> Ended);
+/// <param name="Ended">The runs, proposals, break-glass requests, tokens, grants and votes that disabling the user ended.</param>
+public sealed record UserChangeOutcome(BuiltInUser? User, UserProposal? Proposal, ImmutableArray<string> Ended)
+{
+    /// <summary>After disabling a user: the runs that continue, because they have begun to make changes.</summary>
+    public ImmutableArray<long> ContinuingRuns { get; init; } = [];
+
+    /// <summary>After disabling a user: the schedules that are blocked now.</summary>
+    public ImmutableArray<ScheduleBlock> BlockedSchedules { get; init; } = [];
+}
 
 /// <summary>The identity provider that runs beside built-in accounts.</summary>
 /// <param name="Issuer">Null if there is none.</param>

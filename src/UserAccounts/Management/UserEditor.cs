@@ -8,7 +8,7 @@ namespace Cavra.Actors.UserAccounts.Management;
 /// <summary>Applies an admin's change to a user, or proposes it to a second admin.</summary>
 public sealed class UserEditor(
     IRegistryDirectory<BuiltInUser> users, UserChangePlanner planner, SecondAdminRule secondAdmin, UserProposalService proposals, UserWriter writer,
-    UserAccessRevoker revoker, TimeProvider time)
+    AccessRevoker revoker, TimeProvider time)
 {
     public async Task<EditResult<UserChangeOutcome>> ChangeAsync(ChangeAuthor author, UserChange change, CancellationToken cancellationToken)
     {
@@ -27,7 +27,7 @@ public sealed class UserEditor(
         var entry = author.CreateAuditEntry(time.GetUtcNow(), UserWriter.GetAuditAction(change.Action), change.Name, description);
         await writer.SaveAsync(change.Action, after, entry, isAgreed: false, cancellationToken);
         await writer.CommitAsync(tenant);
-        var ended = change.Action == UserAction.Disable ? await revoker.RevokeAsync(author, CancellationToken.None) : [];
-        return new(new UserChangeOutcome(users.Find(tenant, change.Name), null, ended));
+        var revoked = change.Action == UserAction.Disable ? await revoker.RevokeAsync(author, CancellationToken.None) : new([], []);
+        return new(new UserChangeOutcome(users.Find(tenant, change.Name), null, revoked.Ended) { ContinuingRuns = revoked.ContinuingRuns });
     }
 }

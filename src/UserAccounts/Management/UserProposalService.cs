@@ -16,8 +16,8 @@ namespace Cavra.Actors.UserAccounts.Management;
 
 /// <summary>Applies the two-person rule to changes that could give one person a second vote.</summary>
 public sealed class UserProposalService(
-    IProposalStore<UserProposal> store, IRegistryDirectory<BuiltInUser> users, IUserRoleReader roles, IServiceScopeFactory scopes, TimeProvider time)
-    : ProposalService<UserProposal>(store, time)
+    IProposalStore<UserProposal> store, IRegistryDirectory<BuiltInUser> users, IUserRoleReader roles, IServiceScopeFactory scopes,
+    IRemovedSubjects removals, TimeProvider time) : ProposalService<UserProposal>(store, removals, time)
 {
     public static Refusal UsersExternalRefusal { get; } =
         Refusal.Create(ApiError.UsersExternal, "This server has no built-in accounts. Manage people and roles at its identity provider.");

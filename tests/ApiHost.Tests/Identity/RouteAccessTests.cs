@@ -185,6 +185,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["GET /api/v1/users"] = null,
         ["POST /api/v1/users"] = """{"name":"carol"}""",
         ["POST /api/v1/users/{id}/edit"] = "{}",
+        ["GET /api/v1/users/{id}/removal"] = null,
         ["POST /api/v1/users/{id}/disable"] = "{}",
         ["POST /api/v1/users/{id}/enable"] = "{}",
         ["POST /api/v1/users/{id}/reset"] = "{}",

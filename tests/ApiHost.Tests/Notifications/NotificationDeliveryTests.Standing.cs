@@ -122,6 +122,6 @@ public sealed partial class NotificationDeliveryTests
             """);
         var services = tenant.Host.Api.Services;
         await services.GetRequiredService<IRegistryDirectory<BuiltInUser>>().RefreshAsync(CancellationToken.None);
-        await services.GetRequiredService<UserAccessRevoker>().RevokeAsync(new(Actor.ForSystem(new(tenant.Name)), null), CancellationToken.None);
+        await services.GetRequiredService<AccessRevoker>().RevokeAsync(new(Actor.ForSystem(new(tenant.Name)), null), CancellationToken.None);
     }
 }

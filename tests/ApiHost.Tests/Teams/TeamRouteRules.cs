@@ -22,7 +22,7 @@ internal static class TeamRouteRules
         target-proposals target-proposals/{id} target-proposals/{id}/accept target-proposals/{id}/decline admin/backout admin/dashboard
         retention retention/plan retention/holds retention/holds/{id}
         users users/{id}/edit users/{id}/disable users/{id}/enable users/{id}/reset users/{id}/confirm users/{id}/link users/{id}/invitation
-        user-proposals user-proposals/{id} user-proposals/{id}/accept user-proposals/{id}/decline user-recoveries
+        user-proposals user-proposals/{id} user-proposals/{id}/accept user-proposals/{id}/decline user-recoveries users/{id}/removal
         """;
 
     // The response has no run, runbook or target.

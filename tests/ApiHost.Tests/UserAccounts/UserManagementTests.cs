@@ -108,7 +108,7 @@ public sealed class UserManagementTests(BuiltInAccountsFixture fixture)
         var bensToken = await CreateAgentAsync(team.Ben);
         var adasToken = await CreateAgentAsync(team.Ada);
 
-        (await team.PostAsync("ben", "disable"))["ended"].GetArrayLength().ShouldBe(1);
+        (await team.PostAsync("ben", "disable"))["ended"].ToString().ShouldMention("service account bot ... proposal usr-");
 
         (await team.Ben.GetAsync("/api/v1/me")).Status.ShouldBe(401);
         (await bensToken.GetAsync("/api/v1/me")).Status.ShouldBe(401);
@@ -116,7 +116,7 @@ public sealed class UserManagementTests(BuiltInAccountsFixture fixture)
         ListSubjects(team).ShouldNotContain(team["ben"]);
         (await fixture.Services.GetRequiredService<IScheduleOwnerValidator>().GetDenialReasonAsync(new(team.Tenant), team["ben"])).ShouldNotBeNull();
         (await team.PostAsync("ben", "edit", new { add_groups = "dba".Split() }))["user"].ValueKind.ShouldBe(JsonValueKind.Null);
-        (await team.AcceptAsync(bensProposal, team.Ada)).ShouldBeProblem(409, "user_conflict");
+        (await team.AcceptAsync(bensProposal, team.Ada)).ShouldBeProblem(409, "proposal_decided");
         (await team.AcceptAsync(await team.PostAsync("ben", "enable"), team.Ada)).ShouldBeProblem(403, "self_confirm");
         (await team.PostAsync("ada", "disable")).ShouldBeProblem(409, "user_conflict");
         (await team.PostAsync("ada", "edit", new { remove_roles = "admin".Split() })).ShouldBeProblem(409, "user_conflict");

@@ -21,6 +21,7 @@ public class BreakGlassTableTests
         ("another auditor reviews", CreateReviewCommand(CreatePerson("aldo", "auditor"))),
         ("who asked reviews", CreateReviewCommand(Ada)),
         ("who confirmed reviews", CreateReviewCommand(Adam)),
+        ("one of its admins is removed", new BreakGlassCommand.End(Id, T0.AddMinutes(1))),
         ("tick in time", CreateTickCommand(T0.AddMinutes(1))),
         ("tick at its end", CreateTickCommand(ExpiryTime)),
         ("tick when the review is due", CreateTickCommand(ReviewDueTime)),

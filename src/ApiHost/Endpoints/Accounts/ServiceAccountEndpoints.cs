@@ -6,6 +6,8 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.People;
+using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.SinglePerson;
 using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
@@ -23,6 +25,7 @@ internal sealed class ServiceAccountEndpoints(
     IAccountStore store,
     IAccountDirectory directory,
     ServiceAccountEditor editor,
+    AccessRevoker revoker,
     AccountTokenEndpoints tokenEndpoints,
     PolicyDataProvider policy,
     WallClock clock
@@ -76,7 +79,7 @@ internal sealed class ServiceAccountEndpoints(
             .MapPost(
                 "/{id}/disable",
                 DisableAccountAsync,
-                new RouteDoc("Disable a service account. Its tokens are rejected until it is enabled again, but its active runs continue")
+                new RouteDoc("Disable a service account. Its tokens are rejected until it is enabled again, and its runs that have changed nothing are withdrawn")
                 {
                     ResponseType = typeof(ServiceAccount),
                     Body = ReasonBodyDoc,
@@ -150,7 +153,7 @@ internal sealed class ServiceAccountEndpoints(
     }
 
     private async Task DeleteAccountAsync(HttpContext context) =>
-        await NamedResourceHelper.WriteEditResultAsync(
+        await RevokeAndWriteAsync(
             context, await editor.RemoveAccountAsync(NamedResourceHelper.GetResourceName(context), NamedResourceHelper.GetAuthor(context)));
 
     private async Task EnableAccountAsync(HttpContext context) =>
@@ -160,8 +163,19 @@ internal sealed class ServiceAccountEndpoints(
     private async Task DisableAccountAsync(HttpContext context)
     {
         if (await ReadReasonOrWriteProblemAsync(context) is { } reason)
-            await NamedResourceHelper.WriteEditResultAsync(context,
+            await RevokeAndWriteAsync(context,
                 await editor.DisableAccountAsync(NamedResourceHelper.GetResourceName(context), reason, NamedResourceHelper.GetAuthor(context)));
+    }
+
+    private async Task RevokeAndWriteAsync(HttpContext context, EditResult<ServiceAccount> removed)
+    {
+        if (removed is { Refusal: null, Item: { } account })
+        {
+            var revoked = await revoker.RevokeAsync(NamedResourceHelper.GetAuthor(context), CancellationToken.None);
+            removed = new(account with { Ended = revoked.Ended, ContinuingRuns = revoked.ContinuingRuns });
+        }
+
+        await NamedResourceHelper.WriteEditResultAsync(context, removed);
     }
 
     private async Task GetAiAgentStopStatusAsync(HttpContext context)

@@ -29,6 +29,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 /// </summary>
 internal sealed class ApprovalEndpoints(
     IApprovalReader reader, ISubjectDirectory directory, VoteAuthorizer voteAuthorizer, ServiceAccountAuthorizer accountLimits,
+    IRemovedSubjects removals,
     ShellStateProtector shellState, RunAuthorizer access, PolicyDataProvider policy, IRegistryDirectory<BuiltInUser> users,
     SinglePersonMode singlePerson, TeamOfTwoRule pair, PrivateDiffReader diffs, RunPrivacy privacy, TimeProvider time)
 {
@@ -155,7 +156,10 @@ internal sealed class ApprovalEndpoints(
             SecondsLeft = isOpen && item.ExpiresAt is { } expiresAt ? Math.Max(0, (long)(expiresAt - time.GetUtcNow()).TotalSeconds) : 0,
             Eligible = ineligibleReason is null,
             IneligibleReason = ineligibleReason,
-            RequesterProblem = isOpen ? accountLimits.GetBlockedReason(actor.Tenant, item.RequestedBy) : null,
+            RequesterProblem = isOpen
+                ? accountLimits.GetBlockedReason(actor.Tenant, item.RequestedBy)
+                    ?? removals.DescribeRemoval(actor.Tenant, item.RequestedBy, item.RequestedByOwner)
+                : null,
             ReadOnlySuggestion = isOpen ? ReadDeclarationAdvisor.Advise(visible, policy.GetForTenant(actor.Tenant)) : null,
             MayDecide = ApprovalEligibilityEvaluator.GetEligibleVoters(item, approvers),
         };

@@ -1,8 +1,11 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.People;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Schedules;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Schedules;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.UserAccounts.Data;
 using Cavra.Actors.UserAccounts.Enrollment;
@@ -33,10 +36,15 @@ internal sealed record InvitationAnswer(string Name, string Url, DateTimeOffset 
     public override string ToString() => Name;
 }
 
+/// <summary>What disabling a user would do to automation.</summary>
+/// <param name="Schedules">The schedules that would stop.</param>
+internal sealed record UserRemovalPreview(ImmutableArray<ScheduleBlock> Schedules);
+
 /// <summary>Lists and changes built-in users.</summary>
 /// <param name="provider">Null without built-in accounts.</param>
 internal sealed class UserEndpoints(
-    IRegistryDirectory<BuiltInUser> users, RootKey rootKey, DeniedRequestAuditor denials, ExternalProvider? provider = null)
+    IRegistryDirectory<BuiltInUser> users, RootKey rootKey, DeniedRequestAuditor denials, ScheduleBlockFinder blocks,
+    ExternalProvider? provider = null)
 {
     private const string ReasonSchema = "UserReason";
     private const string ReasonExample = """{"reason":"HR-204"}""";
@@ -48,7 +56,8 @@ internal sealed class UserEndpoints(
         var group = routes.MapGroup("/api/v1/users").RequireAuthorization(AccessPolicies.HumanAdmin);
         MapChange(group, UserAction.Invite, "Add a user, or propose it", "NewUser", """{"name":"carol@example.com","roles":["approver"]}""");
         MapChange(group, UserAction.Edit, "Change a user's roles and groups, or propose it", "UserEdit", """{"add_groups":["dba"]}""");
-        MapChange(group, UserAction.Disable, "Disable a user, and end their tokens, streams and grants");
+        group.MapTypedGet("/{id}/removal", PreviewRemovalAsync, new RouteDoc("List the schedules that disabling a user would stop"));
+        MapChange(group, UserAction.Disable, "Disable a user, and end their requests, tokens, streams and grants");
         MapChange(group, UserAction.Enable, "Enable a disabled user, or propose it");
         MapChange(group, UserAction.Reset, "Replace a user's sign-in with a new invitation, or propose it");
         MapChange(group, UserAction.Confirm, "Confirm that a user is not the admin who invited them, or propose it");
@@ -107,7 +116,19 @@ internal sealed class UserEndpoints(
         if (provider is null) return action == UserAction.Invite ? UserProposalService.UsersExternalRefusal : UserChangePlanner.NotFound;
         var editor = context.RequestServices.GetRequiredService<UserEditor>();
         var outcome = await editor.ChangeAsync(NamedResourceHelper.GetAuthor(context), change, context.RequestAborted);
-        return new() { Body = outcome.Item, Refusal = outcome.Refusal };
+        if (outcome.Item is not { } done) return outcome.Refusal!;
+        if (action != UserAction.Disable) return done;
+        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
+        return done with { BlockedSchedules = await blocks.ListAsync(tenant, leaving: null, context.RequestAborted) };
+    }
+
+    private async Task<ApiResult<UserRemovalPreview>> PreviewRemovalAsync(HttpContext context)
+    {
+        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return ApiResult<UserRemovalPreview>.ProblemWritten;
+        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
+        await users.RefreshAsync(context.RequestAborted);
+        if (users.Find(tenant, UserRequestReader.GetName(context)) is not { } user) return UserChangePlanner.NotFound;
+        return new UserRemovalPreview(await blocks.ListAsync(tenant, user.Name, context.RequestAborted));
     }
 
     private async Task<ApiResult<InvitationAnswer>> IssueInvitationAsync(HttpContext context)

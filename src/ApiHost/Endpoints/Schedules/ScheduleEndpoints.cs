@@ -8,6 +8,7 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Notifications;
+using Cavra.Actors.Application.Schedules;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
@@ -26,7 +27,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 /// </summary>
 internal sealed class ScheduleEndpoints(
     IGrainFactory grains, IScheduleReader reader, IdempotentRequestExecutor requests, IClusterFormat format, EnvironmentAuthorizer scope,
-    WallClock clock, INotificationChannelDirectory channels, TriggerAuthorizer triggers, GrantOfferBuilder offers)
+    WallClock clock, INotificationChannelDirectory channels, TriggerAuthorizer triggers, GrantOfferBuilder offers, ScheduleBlockFinder blocks)
 {
     private const int UpcomingRunCount = 10;
     private const int MaxReasonLength = 1000;
@@ -115,7 +116,8 @@ internal sealed class ScheduleEndpoints(
             foreach (var schedule in page.Items)
             {
                 var offered = await offers.BuildAsync(tenant, GrantCoverage.SchedulePrefix + schedule.Name, context.RequestAborted);
-                items.Add(WithNextRunTimes(tenant, schedule, 1) with { GrantOffer = offered.FirstOrDefault() });
+                var blocked = await blocks.FindAsync(tenant, schedule, context.RequestAborted);
+                items.Add(WithNextRunTimes(tenant, schedule, 1) with { GrantOffer = offered.FirstOrDefault(), Blocked = blocked });
             }
 
             return page with { Items = [.. items] };
@@ -286,7 +288,8 @@ internal sealed class ScheduleEndpoints(
         var offered = await offers.BuildAsync(tenant, GrantCoverage.SchedulePrefix + schedule.Name, context.RequestAborted);
         if (offered is [var offer] && outlook is not null)
             outlook = outlook with { GrantOffer = offer };
-        return WithNextRunTimes(tenant, schedule, UpcomingRunCount) with { Outlook = outlook };
+        var blocked = outlook is null ? null : await blocks.FindAsync(tenant, schedule, context.RequestAborted);
+        return WithNextRunTimes(tenant, schedule, UpcomingRunCount) with { Outlook = outlook, Blocked = blocked };
     }
 
     private Schedule WithNextRunTimes(TenantId tenant, Schedule schedule, int count) => schedule with

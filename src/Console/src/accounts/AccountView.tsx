@@ -9,6 +9,7 @@ import { Note } from '../design/Mark'
 import { Ago } from '../design/Time'
 import { Requests } from '../agents/Requests'
 import { PersonName } from '../people/names'
+import { showRevocation } from '../people/revocation'
 import { confirm } from '../shell/confirm'
 import { ThingPage } from '../shell/ThingPage'
 import { UserText } from '../workspace/UserText'
@@ -69,12 +70,17 @@ function Actions({ account, onChange }: { account: ServiceAccount; onChange: (ac
   if (!me.can('admin')) return null
   const params = { path: { id: account.name } }
   const drop = async () => {
-    await remove('/api/v1/accounts/{id}', { params })
+    showRevocation(await remove('/api/v1/accounts/{id}', { params }))
     void queries.invalidateQueries({ queryKey: ['accounts'] })
     await navigate({ to: '/accounts' })
     queries.removeQueries({ queryKey: ['account', account.name] })
   }
-  const disable = () => confirm({ title: `Disable ${account.name}?`, effect: 'Requests from this account are rejected until you enable it again. The error message includes the reason you enter. Active runs continue.', verb: 'Disable', danger: true, run: async (reason) => onChange(await post('/api/v1/accounts/{id}/disable', { params, body: { reason } })) })
+  const block = async (reason: string) => {
+    const disabled = await post('/api/v1/accounts/{id}/disable', { params, body: { reason } })
+    showRevocation(disabled)
+    onChange(disabled)
+  }
+  const disable = () => confirm({ title: `Disable ${account.name}?`, effect: 'Requests from this account are rejected until you enable it again. The error message includes the reason you enter. Its runs that have not begun to make changes are withdrawn.', verb: 'Disable', danger: true, run: block })
   const enable = () => confirm({ title: `Enable ${account.name}?`, effect: 'The account’s tokens will work again.', verb: 'Enable', needsReason: false, run: async () => onChange(await post('/api/v1/accounts/{id}/enable', { params })) })
   return (
     <div className="row wrap">
@@ -87,7 +93,7 @@ function Actions({ account, onChange }: { account: ServiceAccount; onChange: (ac
       <button
         type="button"
         className="button danger"
-        onClick={() => confirm({ title: `Remove ${account.name}?`, effect: 'The account’s tokens stop working immediately. Active runs continue, and its audit log entries are kept.', verb: 'Remove', danger: true, needsReason: false, run: drop })}
+        onClick={() => confirm({ title: `Remove ${account.name}?`, effect: 'The account’s tokens stop working immediately. Its runs that have not begun to make changes are withdrawn. Its audit log entries are kept.', verb: 'Remove', danger: true, needsReason: false, run: drop })}
       >
         Remove
       </button>

@@ -7,6 +7,7 @@ import type { MenuItem } from '../design/Menu'
 import { confirm } from '../shell/confirm'
 import { toast } from '../shell/toasts'
 import { LinkForm } from './LinkForm'
+import { RemovalEffect } from './RemovalEffect'
 import { UserForm } from './UserForm'
 
 const Menu = deferUntilClick(async () => (await import('../design/Menu')).Menu)
@@ -17,10 +18,7 @@ const actions = {
     verb: 'Reset',
     effect: 'A new link replaces their invitation, password, one-time code and passkeys. This usually needs a second admin. If none can sign in, run “sudo cavra user recover” on the server.',
   },
-  disable: {
-    verb: 'Disable',
-    effect: 'This ends their sign-ins, the grants that they hold or approved, and the service account tokens that they own or created. Their schedules pause, and active runs continue.',
-  },
+  disable: { verb: 'Disable', effect: '' },
   enable: { verb: 'Enable', effect: 'They can sign in again. An approver, admin or auditor needs a review first.' },
 }
 
@@ -37,7 +35,8 @@ export function UserActions({ user, canLink, onSaved, showLink }: Props) {
   const createItem = (action: keyof typeof actions, word: string): MenuItem => {
     const danger = action === 'disable'
     const run = async (reason: string) => onSaved(await post(`/api/v1/users/{id}/${action}`, { params: { path: { id: user.name } }, body: { reason } }))
-    return { word, danger, run: () => confirm({ ...actions[action], title: `${actions[action].verb} ${user.name}?`, danger, needsReason: action !== 'confirm', run }) }
+    const effect = danger ? <RemovalEffect name={user.name} /> : actions[action].effect
+    return { word, danger, run: () => confirm({ ...actions[action], effect, title: `${actions[action].verb} ${user.name}?`, danger, needsReason: action !== 'confirm', run }) }
   }
   const items: MenuItem[] = [{ word: 'Edit roles and groups', run: () => setForm('edit') }]
   if (user.is_unconfirmed && user.state === 'active') items.push(createItem('confirm', 'Confirm'))

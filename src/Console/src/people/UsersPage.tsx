@@ -9,6 +9,7 @@ import { Add } from '../shell/ListPage'
 import { toast } from '../shell/toasts'
 import { UserText } from '../workspace/UserText'
 import { InvitationDialog } from './InvitationDialog'
+import { showRevocation } from './revocation'
 import { UserActions } from './UserActions'
 import { UserForm } from './UserForm'
 import { UserProposals } from './UserProposals'
@@ -35,9 +36,9 @@ export function UsersPage({ list, text, search, children }: Props) {
     setInvitation(await post('/api/v1/users/{id}/invitation', { params: { path: { id: name } } }))
     void queries.invalidateQueries({ queryKey: ['users'] })
   }
-  const showOutcome = async ({ user, ended }: UserChangeOutcome) => {
-    if (ended.length > 0) toast('ok', 'completed', `Ended ${ended.join(', ')}`)
-    if (user) return showDueLink(user.name)
+  const showOutcome = async (outcome: UserChangeOutcome) => {
+    showRevocation(outcome)
+    if (outcome.user) return showDueLink(outcome.user.name)
     toast('ok', 'completed', 'Change proposed. It applies once it is accepted.')
     return queries.invalidateQueries({ queryKey: ['users'] })
   }

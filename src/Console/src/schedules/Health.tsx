@@ -30,6 +30,11 @@ export function Health({ schedule, history }: { schedule: Schedule; history: rea
           {runs.toReversed().map((run) => <ResultLink key={run.session_id} run={run} />)}
           {runs[0] && <span className="small muted">latest <Ago at={runs[0].at} /></span>}
         </div>
+        {schedule.blocked && (
+          <Note tone="bad" icon="failed">
+            <strong>Blocked.</strong> <UserText>{`${schedule.blocked.reason} ${schedule.blocked.remedy}`}</UserText>
+          </Note>
+        )}
         {schedule.paused && (
           <Note tone="hold" icon="paused">
             <strong>Paused.</strong> No runs start until someone resumes the schedule.

@@ -25,6 +25,11 @@ export function Result({ run }: { run: ScheduleRun }) {
 export function Standing({ schedule }: { schedule: Schedule }) {
   return (
     <>
+      {schedule.blocked && (
+        <Chip tone="bad" icon="failed" title={`${schedule.blocked.reason} ${schedule.blocked.remedy}`}>
+          blocked
+        </Chip>
+      )}
       {schedule.paused && (
         <Chip tone="wait" icon="waiting" title={`${schedule.paused.by}: ${schedule.paused.reason}`}>
           paused

@@ -91,6 +91,14 @@ public sealed record ServiceAccount : IRegistryItem<ServiceAccount>
     /// <summary>The account's active tokens and its most recent expired or revoked tokens, newest first.</summary>
     public ImmutableArray<AccountToken> Tokens { get; init; } = [];
 
+    /// <summary>After disabling or deleting the account: the runs and proposals that this withdrew. Absent otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<string> Ended { get; init; }
+
+    /// <summary>After disabling or deleting the account: its runs that continue, because they have begun to make changes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<long> ContinuingRuns { get; init; }
+
     /// <summary>When the account was created.</summary>
     public DateTimeOffset CreatedAt { get; init; }
 

@@ -174,7 +174,7 @@ public sealed record ApprovalItem : ApprovalView, IApproval
     /// </summary>
     [Id(27), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ApprovalFindings? Findings { get; init; }
 
-    /// <summary>For an open approval, the reason the requesting service account can no longer make requests (additive).</summary>
+    /// <summary>For an open approval, the reason the requester can no longer make requests (additive).</summary>
     [Id(28), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? RequesterProblem { get; init; }
 
     /// <summary>Set if a restore from a backup revived the run, so that its steps may already have run (additive).</summary>

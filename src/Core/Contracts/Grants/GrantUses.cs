@@ -24,4 +24,7 @@ public sealed record GrantStop(GrantState State, string Reason, DateTimeOffset A
 {
     /// <summary>Whether the approvers of a later run can resume the grant.</summary>
     [Id(560), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool CanResume { get; init; }
+
+    /// <summary>The owner or approver whose removal ended the grant. Absent for other causes.</summary>
+    [Id(1330), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? RemovedPerson { get; init; }
 }

@@ -97,6 +97,9 @@ public sealed record Schedule : IVersioned
     /// <summary>Where a run would start now, whether it would wait for approval, and who would be notified. Absent in lists.</summary>
     [Id(40), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ScheduleOutlook? Outlook { get; init; }
 
+    /// <summary>Why the schedule cannot run until someone acts, and what to do. Absent if nothing blocks it.</summary>
+    [Id(1330), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ScheduleBlock? Blocked { get; init; }
+
     /// <summary>In lists, whether a standing approval covers the runs. Absent if they need none, or the policy allows none.</summary>
     [Id(560), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GrantOffer? GrantOffer { get; init; }
 

@@ -28,6 +28,9 @@ internal abstract record BreakGlassCommand(string Id, DateTimeOffset Now)
     /// <summary>Withdraws an emergency change whose session did not start.</summary>
     public sealed record Withdraw(string Id, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
 
+    /// <summary>Lets a request or active access expire now, because one of its admins was removed.</summary>
+    public sealed record End(string Id, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
+
     /// <summary>Advances time, which can expire a request or make its review overdue.</summary>
     public sealed record Tick(string Id, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
 }
@@ -73,6 +76,9 @@ internal static class BreakGlassMachine
             _ when item is null => CreateRefusal(ApiError.NotFound, "Break-glass request not found."),
             BreakGlassCommand.Confirm confirm => HandleConfirm(items, item, confirm),
             BreakGlassCommand.Review review => HandleReview(item, review),
+            BreakGlassCommand.End end => item.State is BreakGlassState.Requested or BreakGlassState.Active
+                ? new(item with { State = BreakGlassState.Expired, ExpiresAt = end.Now }, BreakGlassChange.Expired)
+                : new(item, null),
             BreakGlassCommand.Withdraw withdraw => new(
                 item with { State = BreakGlassState.Reviewed, ReviewedBy = "system", ReviewedAt = withdraw.Now, Notes = "the run did not start" },
                 BreakGlassChange.Withdrawn),

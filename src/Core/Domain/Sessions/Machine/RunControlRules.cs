@@ -41,7 +41,9 @@ internal static class RunControlRules
 
     private static bool IsChecked(Session session, SessionCommand command)
     {
-        // A backout and a webhook's withdrawal of its own request are automatic.
+        // A backout and a withdrawal, such as a webhook's of its own request, are automatic.
+        if (command is CancelSession { IsWithdrawal: true })
+            return false;
         if (session.Ended || command is not (GiveDirective or RollBackSession or CancelSession { Backout: false, OnlyWhileWaiting: false }))
             return false;
 

@@ -7,6 +7,7 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Subjects;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers.Channel;
 
@@ -83,6 +84,9 @@ internal readonly record struct DecisionContext(
 
     /// <summary>Who is on call, from memory. If null, nobody is.</summary>
     public IOnCallDirectory? OnCall { get; init; }
+
+    /// <summary>Who was disabled or deleted, from memory. If null, nobody was.</summary>
+    public IRemovedSubjects? Removals { get; init; }
 
     /// <summary>Whether an external policy engine must evaluate commands whose values are resolved during the session.</summary>
     public bool HasExternalPolicy { get; init; }

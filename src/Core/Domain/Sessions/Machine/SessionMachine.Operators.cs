@@ -60,6 +60,16 @@ internal static partial class SessionMachine
         return turn.ToAcceptedDecision();
     }
 
+    /// <summary>Ends the run of a removed requester that no withdrawal has reached, as after a crash. Returns true if it did.</summary>
+    private static bool TryWithdraw(SessionTurn turn, int next)
+    {
+        if (next > turn.Session.Steps.Length || WithdrawalRules.FindReason(turn.Session, turn.DecisionContext) is not { } reason)
+            return false;
+        VoidOpenApproval(turn);
+        StopAfterCleanup(turn, SessionState.Cancelled, SessionReason.CancelledByOperator, reason);
+        return true;
+    }
+
     private static SessionDecision HandleDirective(SessionTurn turn, GiveDirective command)
     {
         var session = turn.Session;

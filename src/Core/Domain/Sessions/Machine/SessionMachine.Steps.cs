@@ -20,7 +20,7 @@ internal static partial class SessionMachine
         {
             var session = turn.Session;
             var next = GetNextStepNumber(session);
-            if (TryHaltBeforeStep(turn, session, next)) return;
+            if (TryWithdraw(turn, next) || TryHaltBeforeStep(turn, session, next)) return;
             if (PrepareNextStep(turn, next) is not StepReadiness.Ready and var readiness)
             {
                 if (readiness == StepReadiness.Halted) return;

@@ -31,6 +31,10 @@ internal static partial class SessionMachine
 
     private static SessionDecision RouteInput(SessionTurn turn, Session session, SessionInput input) => input switch
     {
+        CommandReceived(CancelSession { IsWithdrawal: true }) when !WithdrawalRules.CanWithdraw(session) => SessionTurn.CreateNoOp("has_changes"),
+        CommandReceived(DecideStep { Approved: true }) when session.OpenApproval is not null
+            && WithdrawalRules.FindReason(session, turn.DecisionContext) is { } reason =>
+            SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, reason),
         CommandReceived(var command) when RunControlRules.FindRefusal(session, command, turn.DecisionContext) is { } refusal =>
             new SessionDecision.Refused(refusal),
         CommandReceived(var command) when LockTakeoverRules.MustReacquire(session, command) => ReacquireAndRouteCommand(turn, input),
