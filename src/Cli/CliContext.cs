@@ -25,6 +25,9 @@ internal sealed record CliContext
     /// <summary>Whether standard output is a terminal. Terminal output uses colors and live updates, and escapes control characters.</summary>
     internal bool IsTerminal { get; init; }
 
+    /// <summary>Whether standard output is a terminal without escape sequences, such as an editor's shell.</summary>
+    internal bool IsPlainTerminal { get; init; }
+
     /// <summary>Whether standard error is a terminal, on which a command can show its progress.</summary>
     internal bool IsErrorTerminal { get; init; }
 
@@ -79,6 +82,7 @@ internal sealed record CliContext
         In = Console.IsInputRedirected ? Console.In : new TerminalReader(Console.In),
         HasPipedInput = Investigations.PipedInputReader.IsStdinRedirected,
         IsTerminal = !Console.IsOutputRedirected && SupportsEscapeSequences(),
+        IsPlainTerminal = !Console.IsOutputRedirected && !SupportsEscapeSequences(),
         IsErrorTerminal = !Console.IsErrorRedirected && SupportsEscapeSequences(),
         CanPrompt = !Console.IsInputRedirected,
         Width = TerminalSizeDetector.GetWidth(),

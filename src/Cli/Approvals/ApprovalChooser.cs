@@ -27,12 +27,26 @@ internal static class ApprovalChooser
         return await ReviewAsync(call, requests.Count == 1 ? requests[0] : await SelectRequestAsync(call, requests), approve, grant);
     }
 
+    /// <summary>Shows the run's pending request and asks. If the run has not asked yet, waits until it does.</summary>
+    internal static async Task<ApprovalDecision?> ReviewRunAsync(ApiCommandContext call, SessionView run, int? step, GrantOptions? grant)
+    {
+        if (IsPreparing(run)) run = await WaitForRequestAsync(call, run);
+        var requests = (await ApprovalListCommand.GetRequestsForRunAsync(call, run.SessionId, "open")).Items.ToList();
+        var selected = requests.FindAll(request => step is null || request.StepNumbers.Contains(step.Value));
+        if (selected.Count == 0 && requests.Count > 0)
+            throw new CliFailureException($"step {step} of run {run.SessionId} has no pending approval.");
+        if (selected is not [var only])
+            throw ApprovalCommands.CreateSelectionFailure(run, selected.ConvertAll(request => request.StepNumbers[0]));
+        if (!only.Eligible)
+            throw CliFailureException.WithCode(only.IneligibleReason, ExplainIneligibility(only));
+        return await ReviewAsync(call, only, approve: true, grant);
+    }
+
     /// <summary>Returns whether the run is still on its way to its first request, as it is while its preview runs.</summary>
-    internal static bool IsPreparing(SessionView run) =>
+    private static bool IsPreparing(SessionView run) =>
         run.State is not ("completed" or "failed" or "cancelled" or "paused") && run.Approvals.Count == 0;
 
-    /// <summary>Waits until the run asks, and then shows the request, which the user cannot have seen yet.</summary>
-    internal static async Task<ApprovalDecision?> WaitAndReviewAsync(ApiCommandContext call, SessionView run, GrantOptions? grant)
+    private static async Task<SessionView> WaitForRequestAsync(ApiCommandContext call, SessionView run)
     {
         var id = run.SessionId;
         call.Printer.PrintStatus($"run {id} has not asked for approval yet; waiting for its preview (Ctrl-C stops waiting)");
@@ -43,17 +57,26 @@ internal static class ApprovalChooser
             run = await BriefResponseReader.GetRunAsync(call, id);
         }
 
-        if ((await ApprovalListCommand.GetRequestsForRunAsync(call, id, "open")).Items is not [var request, ..])
-            throw new CliFailureException($"run {id} has no pending approval (state: {StateNameFormatter.FormatSessionState(run.State)}).");
-        return await ReviewAsync(call, request, approve: true, grant);
+        return run;
     }
+
+    private static string ExplainIneligibility(ApprovalItem request) => request.IneligibleReason switch
+    {
+        var code when code == Wire.ApiError.SelfApproval => "You had a part in this request, so another person must approve it.",
+        var code when code == Wire.ApiError.AlreadyVoted => "You have already voted on this approval.",
+        var code when code == Wire.ApiError.AccessDenied => "The access list does not let you approve this run.",
+        _ => $"You cannot approve this request, which requires {request.Quorum}.",
+    };
 
     private static async Task<ApprovalDecision?> ReviewAsync(ApiCommandContext call, ApprovalItem request, bool approve, GrantOptions? grant)
     {
         await ApprovalRequestPrinter.PrintAsync(call, request);
         call.Printer.PrintLine("");
-        var grantSeconds = grant?.ReadSeconds(call, request.GrantScope);
-        var answer = await AskForDecisionAsync(call, request, approve, grantSeconds);
+        var grantSeconds = grant?.ReadOfferedSeconds(call, request.GrantScope);
+        var isExtended = grant?.IsExtended(call) == true;
+        var offer = VoteGrant.Create(request, grantSeconds, isExtended);
+        if (offer is not null) call.Printer.PrintWrapped($"Approving also grants {offer.Description}.");
+        var answer = await AskForDecisionAsync(call, request, approve, offer);
         if (answer is "q" or "quit" or "")
         {
             call.Printer.PrintStatus("The request is still pending.");
@@ -64,19 +87,15 @@ internal static class ApprovalChooser
             ApprovalId = request.ApprovalId,
             Digest = request.Digest is { Length: > 0 } digest ? digest : null,
             GrantSeconds = answer[0] == 'a' ? grantSeconds : null,
-            ExtendsGrant = answer[0] == 'a' && grant?.IsExtended(call) == true,
+            ExtendsGrant = answer[0] == 'a' && isExtended,
         };
     }
 
-    private static async Task<string> AskForDecisionAsync(ApiCommandContext call, ApprovalItem request, bool approve, int? grantSeconds)
+    private static async Task<string> AskForDecisionAsync(ApiCommandContext call, ApprovalItem request, bool approve, VoteGrant? offer)
     {
         List<(string Word, string Label)> choices = [];
-        if (grantSeconds is { } seconds && !request.GrantScope.Runs.Exists)
-        {
-            choices.Add(("approve", $"[a]pprove reads for {RelativeTimeFormatter.FormatDuration(TimeSpan.FromSeconds(seconds))}"));
-            choices.Add(("only", "[o]nly this command"));
-        }
-        else if (approve) choices.Add(("approve", "[a]pprove"));
+        if (approve) choices.Add(("approve", offer is null ? "[a]pprove" : $"[a]pprove and grant {offer.Label}"));
+        if (offer is not null && !request.GrantScope.Runs.Exists) choices.Add(("only", "[o]nly this command"));
         choices.Add(("reject", "[r]eject"));
         var subject = request.IsNumbered() ? $"Step {ApprovalRequestPrinter.FormatSteps(request)} of run" : "Run";
         var question = $"{subject} {request.SessionId} ({request.TicketId}, "

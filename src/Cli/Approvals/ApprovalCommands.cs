@@ -22,7 +22,7 @@ internal sealed record ApprovalDecision(long RunId, long Step, bool IsApproved)
 internal static class ApprovalCommands
 {
     internal static Command CreateApproveCommand(CliContext context) =>
-        CreateDecisionCommand(context, "approve", "Approve a step that is waiting for approval", approved: true);
+        CreateDecisionCommand(context, "approve", "Approve a step that is waiting for approval\nAt a terminal, it shows the request and asks, unless --approval-id or --digest names the one that you reviewed.", approved: true);
 
     internal static Command CreateRejectCommand(CliContext context) =>
         CreateDecisionCommand(context, "reject", "Reject a step and pause its run", approved: false);
@@ -66,7 +66,7 @@ internal static class ApprovalCommands
         {
             var runId = call.FindRunId(id);
             var selection = new RequestSelection(call.GetValue(step), call.GetValue(approval), call.GetValue(digest));
-            if (runId is null && !selection.CanAsk(call))
+            if (runId is null && (selection.Step is not null || !selection.ShouldReview(call)))
                 throw new CliFailureException($"specify a run ID or ticket. To see pending approvals: {CliExecutable.Name} approvals", ExitCodes.Usage);
             grant?.Validate(call);
             var vote = runId is { } run
@@ -136,29 +136,27 @@ internal static class ApprovalCommands
         var decision = new ApprovalDecision(runId, selection.Step ?? 0, approved) { ApprovalId = selection.ApprovalId, Digest = selection.Digest };
         if (selection.Step is not null && grant is null) return decision;
         var run = await BriefResponseReader.GetRunAsync(call, runId);
-        if (approved && selection.CanAsk(call) && ApprovalChooser.IsPreparing(run)) return await ApprovalChooser.WaitAndReviewAsync(call, run, grant);
+        if (approved && selection.ShouldReview(call)) return await ApprovalChooser.ReviewRunAsync(call, run, selection.Step, grant);
         if (approved) await RestoredRunWarner.WarnAsync(call, runId);
-        var scope = run.Approvals.LastOrDefault(a => IsPending(a.State))?.GrantScope ?? GrantScope.Empty;
+        var pending = run.Approvals.LastOrDefault(a => IsPending(a.State)) ?? ApprovalView.Empty;
         return decision with
         {
-            Step = selection.Step ?? GetSinglePendingStep(run, runId),
-            GrantSeconds = grant?.ReadSeconds(call, scope),
+            Step = selection.Step ?? GetSinglePendingStep(run),
+            GrantSeconds = grant?.ReadExplicitSeconds(call, pending),
             ExtendsGrant = grant?.IsExtended(call) == true,
         };
     }
 
-    private static long GetSinglePendingStep(SessionView run, long session)
+    private static long GetSinglePendingStep(SessionView run)
     {
         var pendingSteps = run.Approvals.Where(a => IsPending(a.State)).Select(a => a.StepNumbers[0]).ToList();
-        return pendingSteps.Count switch
-        {
-            1 => pendingSteps[0],
-            0 => throw new CliFailureException(
-                $"run {session} has no pending approval (state: {StateNameFormatter.FormatSessionState(run.State)})."),
-            _ => throw new CliFailureException(
-                $"several approvals are pending. Select one with --step {string.Join(" or ", pendingSteps)}.", ExitCodes.Usage),
-        };
+        return pendingSteps is [var step] ? step : throw CreateSelectionFailure(run, pendingSteps);
     }
+
+    /// <summary>Explains that the run has no pending request, or several.</summary>
+    internal static CliFailureException CreateSelectionFailure(SessionView run, List<long> pendingSteps) => pendingSteps.Count == 0
+        ? new($"run {run.SessionId} has no pending approval (state: {StateNameFormatter.FormatSessionState(run.State)}).")
+        : new($"several approvals are pending. Select one with --step {string.Join(" or ", pendingSteps)}.", ExitCodes.Usage);
 
     // A vote that does not reach the quorum leaves the approval pending, so show the vote count and the quorum.
     private static string FormatQuorumProgress(SessionView session, long step) =>
@@ -174,7 +172,8 @@ internal static class ApprovalCommands
     /// <summary>The options that name one request of a run.</summary>
     private sealed record RequestSelection(int? Step, string? ApprovalId, string? Digest)
     {
-        /// <summary>Whether a person is at a terminal, and has left the choice of the request open.</summary>
-        internal bool CanAsk(ApiCommandContext call) => call.IsInteractive && this is { Step: null, ApprovalId: null, Digest: null };
+        /// <summary>Whether a person is at a terminal, and has not named the request that they reviewed. A step can have had several.</summary>
+        internal bool ShouldReview(ApiCommandContext call) => !call.Printer.IsJson && TerminalPrompt.CanAskPlainly(call.Context)
+            && string.IsNullOrWhiteSpace(ApprovalId) && string.IsNullOrWhiteSpace(Digest);
     }
 }

@@ -116,9 +116,10 @@ internal static class ApprovalListCommand
     private static async Task PrintRequestWithCommandAsync(ApiCommandContext call, ApprovalItem request)
     {
         await ApprovalRequestPrinter.PrintAsync(call, request);
-        // Include the approval ID so that the vote applies only to the request printed above. A later attempt has a different ID.
+        // The ID binds the vote to the request above, and skips the review. A requester who passed it on would make a blind vote look reviewed.
+        var reviewed = request.Eligible ? $" --approval-id {request.ApprovalId}" : "";
         var step = request.IsNumbered() ? $" --step {request.StepNumbers[0]}" : "";
-        call.Printer.PrintLine($"  {CliExecutable.Name} approve {request.SessionId}{step} --approval-id {request.ApprovalId}");
+        call.Printer.PrintLine($"  {CliExecutable.Name} approve {request.SessionId}{step}{reviewed}");
         call.Printer.PrintLine($"  console: {ConsoleLinks.GetRunUrl(call, request.SessionId)}");
     }
 

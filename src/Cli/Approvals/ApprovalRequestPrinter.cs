@@ -54,9 +54,9 @@ internal static partial class ApprovalRequestPrinter
         {
             { GrantExtension.Exists: false } => null,
             { GrantExtension.Extends.Length: > 0 } => $"--extend-grant also approves {approval.GrantExtension.Summary}.",
-            { GrantExtension.Ticket.Command.Length: > 0 } => "if this command only reads, --extend-grant approves repeating it for one hour.",
-            { GrantScope.Exists: true } => "--extend-grant includes the requester's AI agents.",
-            _ => $"--extend-grant also approves one hour of {approval.GrantExtension.Summary}.",
+            { GrantExtension.Ticket.Command.Length: > 0 } => "if this command only reads, --extend-grant --for 1h approves repeating it for one hour.",
+            { GrantScope.Exists: true } => "--extend-grant --for 1h includes the requester's AI agents.",
+            _ => $"--extend-grant --for 1h also approves one hour of {approval.GrantExtension.Summary}.",
         };
         if (offer is not null) printer.PrintWrapped(offer, "  ");
     }
@@ -65,7 +65,7 @@ internal static partial class ApprovalRequestPrinter
     {
         if (scope.Runs is { Exists: true } runs)
             printer.PrintWrapped($"asks for {Grants.GrantedRuns.FormatPeriod((int)runs.Seconds)} of {scope.Summary}. This covers commands, not a diff.", "  ");
-        else if (scope.Exists) printer.PrintWrapped($"also asks for one hour of {scope.Summary}. Known credential files still ask, but these reads can expose any other secret that the account can read, and `grep -l` can test guesses about any file. To approve without that, use --only-command.", "  ");
+        else if (scope.Exists) printer.PrintWrapped($"also asks for one hour of {scope.Summary}. Known credential files still ask, but these reads can expose any other secret that the account can read, and `grep -l` can test guesses about any file. To grant it, choose it when asked, or add --for 1h.", "  ");
     }
 
     /// <summary>Prints the request in full, never truncated, because this is what the approver agrees to.</summary>

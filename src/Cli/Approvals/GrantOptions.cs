@@ -16,7 +16,7 @@ internal sealed class GrantOptions
     };
 
     private readonly Option<TimeSpan?> _period =
-        LifetimeOptionHelper.CreateDurationOption("--for", "Period to grant: up to 4h of reads (default: 1h), or less time for future runs than requested");
+        LifetimeOptionHelper.CreateDurationOption("--for", "Period to grant: up to 4h of reads (the question at a terminal offers 1h), or less time for future runs than requested");
 
     internal void AddTo(Command command)
     {
@@ -35,8 +35,18 @@ internal sealed class GrantOptions
         if (period.TotalSeconds is < 1 or > GrantedRuns.MaxSeconds) throw new CliFailureException("--for must be from 1s to 90d.", ExitCodes.Usage);
     }
 
-    /// <summary>Returns the period to grant for a request, or null to approve only its commands.</summary>
-    internal int? ReadSeconds(ApiCommandContext call, Client.Models.GrantScope scope)
+    /// <summary>Returns the period for a vote without a question. It grants reads only with <c>--for</c>.</summary>
+    internal int? ReadExplicitSeconds(ApiCommandContext call, Client.Models.ApprovalView request)
+    {
+        var grantsReads = IsExtended(call) ? request.GrantExtension.Kind == "reads" : request.GrantScope.Kind == "reads";
+        if (!grantsReads || call.GetValue(_period) is not null) return ReadOfferedSeconds(call, request.GrantScope);
+        return IsExtended(call)
+            ? throw new CliFailureException("--extend-grant would grant a period of reads. Add that period, as in --for 1h.", ExitCodes.Usage)
+            : null;
+    }
+
+    /// <summary>Returns the period that the question offers for a request, or null to approve only its commands.</summary>
+    internal int? ReadOfferedSeconds(ApiCommandContext call, Client.Models.GrantScope scope)
     {
         var seconds = (int?)call.GetValue(_period)?.TotalSeconds;
         if (IsExtended(call)) return seconds ?? Grant.DefaultSeconds;

@@ -234,7 +234,7 @@ internal static class RunShowCommand
     private static void PrintApproval(CliOutputPrinter printer, SessionView session, ApprovalView approval)
     {
         var steps = session.IsNumbered() ? $" of step {ApiTextFormatter.FormatStepRanges(approval.StepNumbers, approval.Covers)}" : "";
-        var option = session.IsNumbered() ? $"--step {approval.StepNumbers[0]}" : $"--approval-id {approval.ApprovalId}";
+        var option = session.IsNumbered() ? $" --step {approval.StepNumbers[0]}" : "";
         var votes = string.Join("; ", approval.Votes.Select(v => FormatVote(printer, approval.Quorum, v)));
         var isPending = ApprovalCommands.IsPending(approval.State);
         printer.PrintWrapped(
@@ -245,7 +245,7 @@ internal static class RunShowCommand
         if (isPending) ApprovalRequestPrinter.PrintGrantRequest(printer, approval.GrantScope);
         if (isPending)
             printer.PrintLine(
-                $"  approve it with: {CliExecutable.Name} approve {session.SessionId} {option}   (expires "
+                $"  approve it with: {CliExecutable.Name} approve {session.SessionId}{option}   (expires "
                     + $"{printer.FormatTime(approval.ExpiresAt)})"
             );
     }

@@ -6,8 +6,12 @@ internal static class TerminalPrompt
     private const int MaxAttempts = 5;
 
     /// <summary>Returns whether a person is at the terminal. False if input or output is redirected, or if prompts are turned off.</summary>
-    internal static bool IsAvailable(CliContext context) =>
-        context is { CanPrompt: true, IsTerminal: true } && (context.GetVariable("CAVRA_NO_PROMPT") ?? context.GetVariable("CI")) is null;
+    internal static bool IsAvailable(CliContext context) => context.IsTerminal && CanAskPlainly(context);
+
+    /// <summary>Like <see cref="IsAvailable"/>, but also for a terminal without escape sequences.</summary>
+    internal static bool CanAskPlainly(CliContext context) => context.CanPrompt
+        && (context.IsTerminal || context.IsPlainTerminal)
+        && (context.GetVariable("CAVRA_NO_PROMPT") ?? context.GetVariable("CI")) is null;
 
     /// <summary>Asks for a value, or fails with a usage error if no one can be asked.</summary>
     internal static Task<string> AskOrFailAsync(CliContext context, string label, string error, CancellationToken cancellationToken) =>

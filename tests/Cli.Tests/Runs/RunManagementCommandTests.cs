@@ -124,7 +124,7 @@ public sealed class RunManagementCommandTests
                 df -h
                 effect   no automatic undo
                 where    in a sandbox on the worker
-              {CliExecutable.Name} approve 7 --step 2 --approval-id appr-7-1
+              {CliExecutable.Name} approve 7 --step 2
 
             """);
     }

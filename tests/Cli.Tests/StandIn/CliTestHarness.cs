@@ -23,6 +23,8 @@ internal sealed class CliTestHarness : IDisposable
 
     internal bool IsTerminal { get; init; }
 
+    internal bool IsPlainTerminal { get; init; }
+
     internal bool IsErrorTerminal { get; init; }
 
     internal int Height { get; init; } = 50;
@@ -68,6 +70,7 @@ internal sealed class CliTestHarness : IDisposable
         OpenInput = () => PipedInput ?? new MemoryStream(System.Text.Encoding.UTF8.GetBytes(Input)),
         HasPipedInput = () => PipedInput is not null,
         IsTerminal = IsTerminal,
+        IsPlainTerminal = IsPlainTerminal,
         IsErrorTerminal = IsErrorTerminal,
         Height = Height,
         CanPrompt = CanPrompt,

@@ -12,11 +12,11 @@ public sealed class ReadGrantSystemTests(NginxHostFixture site) : IClassFixture<
         await File.WriteAllTextAsync(Path.Combine(site.Installation.Data.Root, "grants.yaml"), TeamPolicyText.Narrow("preset: team\nsettings: {read_grants: offer}\n"));
         var proposal = JsonNode.Parse(await site.RunCliAsync("policy", "propose", "grants.yaml", "--reason", "a test", "-o", "json"))!;
         await site.RunCliAsync("policy", "proposal", "accept", $"{proposal["proposal_id"]}", "--as", "admin2");
-        await site.RunCliAsync("approve", await StartReadAsync("waiting_for_approval"), "--only-command");
+        await site.RunCliAsync("approve", await StartReadAsync("waiting_for_approval"));
         var first = await StartReadAsync("waiting_for_approval");
         var grant = $"grant-{first}-1";
 
-        (await site.RunCliAsync("approve", first)).ShouldContain(grant);
+        (await site.RunCliAsync("approve", first, "--for", "1h")).ShouldContain(grant);
 
         (await site.RunCliAsync("do", "--hosts", "web-1", "sudo id").WaitAsync(TimeSpan.FromMinutes(1))).ShouldContain("uid=0");
         await AssertRemovalIsListedAsync(true);

@@ -26,7 +26,7 @@ VARYING = re.compile("|".join([
     r"(\b[A-Z][a-z]{2} )?\d{4}-\d\d-\d\d|\d\d:\d\d(:\d\d)?|\w+ +\d+m(?= +can approve)",  # Dates, times and delivery states
     r"[\d.,]+ (ms|s|bytes|KiB|after)\b|\b[0-9a-f]{12,}\b",  # Durations, sizes and hashes
     r"(?<=@)[\d.:]+|:\d{5}\b",  # Addresses and ports
-    r"(?P<word>run|approve|approvals|undo|cancel|watch|result|appr|grant)[ -]\d+|^\d+(?= +(\d+ +)?[A-Z]+-\d)",  # Run IDs
+    r"(?P<word>[Rr]un|approve|approvals|undo|cancel|watch|result|appr|grant)[ -]\d+|^\d+(?= +(\d+ +)?[A-Z]+-\d)",  # Run IDs
 ]))
 SLOW_HINT = "running, with a time limit"
 PREPARE = """

@@ -8,6 +8,7 @@ from pathlib import Path
 COLUMNS = 110
 TIMEOUT_SECONDS = 120
 UNDO_QUESTION = "Enter to undo the checked changes"
+APPROVAL_QUESTION = "or [q]uit:"
 PROMPT = re.compile(r"(?:|approver|admin|(?:web-1:\S+|prod-eu\S*)(?: \[\d+ queued\])?)\$(?= |$)")
 
 
@@ -15,7 +16,7 @@ class Terminal:
     def __init__(self, folder: Path, variables: dict[str, str]) -> None:
         self.tmux = ["tmux", "-u", "-f", "/dev/null", "-S", str(folder / "socket")]
         settings = [f"{name}={value}" for name, value in {**variables, "PS1": "$ ", "HISTFILE": "", "TERM": "screen", "LANG": "C.UTF-8"}.items()]
-        self.run("new-session", "-d", "-x", str(COLUMNS), "-y", "600", "-c", str(folder), "env", "-i", *settings, "bash", "--norc")
+        self.run("new-session", "-d", "-x", str(COLUMNS), "-y", "900", "-c", str(folder), "env", "-i", *settings, "bash", "--norc")
         self.lines: list[str] = []
         self.wait_for_prompt(lambda _: None)
 
@@ -41,6 +42,9 @@ class Terminal:
             if len(self.lines) > answered and self.lines[-1].startswith(UNDO_QUESTION):
                 answered = len(self.lines)
                 self.run("send-keys", "Enter")
+            if len(self.lines) > answered and self.lines[-1].endswith(APPROVAL_QUESTION):
+                answered = len(self.lines)
+                self.run("send-keys", "a", "Enter")
             on_output("\n".join(self.lines[start:]))
             time.sleep(0.1)
         raise TimeoutError("\n".join(self.lines))
