@@ -46,5 +46,6 @@ public static class ApplicationServiceExtensions
         .AddSingleton<GrantVariantPlanner>()
         .AddSingleton<GrantService>()
         .AddSingleton<ApprovalWaitExplainer>()
+        .AddSingleton<Databases.PreviewRowAuthorizer>()
         .AddSingleton<VoteAuthorizer>();
 }

@@ -81,6 +81,9 @@ internal sealed class SqlResultPrinter(ApiCommandContext call, bool isExpanded =
             // The first table repeats the counts.
             foreach (var table in page.Tables.Skip(1))
                 PrintTable(table, MaxLinesPerTable, marksDifferences: true);
+            // Without rows, a message can say why.
+            if (page.Tables.Count <= 1 && page.Messages.Count > 0)
+                call.Printer.PrintWrapped(page.Messages[^1]);
             if (page.HasMore || page.Tables.Any(table => table.Rows.Count > MaxLinesPerTable))
                 call.Printer.PrintLine("The approval also covers rows that are not shown here.");
             call.Printer.PrintLine("");

@@ -31,6 +31,15 @@ internal static class SqlErrorReporter
     internal static bool IsMissingPrivilege(Exception error) =>
         error is DbException { SqlState: "42501" } or MySqlException { Number: 1044 or 1095 or 1142 or 1143 or 1227 or 1370 };
 
+    /// <summary>Returns the message of an error in the statement's text, or of a violated constraint, which has only names. Otherwise null.</summary>
+    internal static string? FindMessageWithoutValues(Exception error) => error switch
+    {
+        PostgresException { SqlState: ['4', '2', ..], Position: > 0, Where: null } parsed => "ERROR:  " + parsed.MessageText,
+        PostgresException { SqlState: ['2', '3', ..], TableName: not null, Where: null } violated => "ERROR:  " + violated.MessageText,
+        MySqlException { Number: 1052 or 1054 or 1142 or 1143 or 1146 } => "ERROR:  " + error.Message,
+        _ => null,
+    };
+
     /// <summary>Adds the server's message to the result, and returns a failure without values.</summary>
     internal static StepExecutionResult Report(Exception error, SqlResultWriter results)
     {

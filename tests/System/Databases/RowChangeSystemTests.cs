@@ -188,7 +188,7 @@ public sealed partial class RowChangeSystemTests(DatabaseInstallationFixture fix
     {
         var run = await StartAsync("UPDATE accounts SET id = 9 WHERE id = 2");
         (await WaitForApprovalAsync(run)).ShouldContain("many-rows");
-        (await fixture.RunAsync("run", "result", $"{run}")).Split('\n').Count(line => line.StartsWith('+')).ShouldBe(1002);
+        (await fixture.RunAsync("run", "result", $"{run}", "--as", "approver")).Split('\n').Count(line => line.StartsWith('+')).ShouldBe(1002);
         await Client.ApproveStepAsync(run, 2, voter: "approver2");
         await ApproveAsync(run);
         await fixture.QueryAsync("UPDATE accounts SET plan = 'theirs' WHERE id = 9");
@@ -294,8 +294,10 @@ public sealed partial class RowChangeSystemTests(DatabaseInstallationFixture fix
         (await ReadAsync()).ShouldStartWith("(1,theirs)");
         await Client.SendDirectiveAsync(run, "retry");
         await WaitForApprovalAsync(run, count: 2);
-        (await RunAsync("run", "result", $"{run}", "--step", "1")).ShouldContain("theirs");
+        (await RunAsync("run", "result", $"{run}", "--step", "1", "--as", "approver")).ShouldContain("theirs");
+        (await RunAsync("run", "result", $"{run}", "--step", "1")).ShouldNotContain("theirs");
         await ApproveAsync(run);
+        (await RunAsync("run", "result", $"{run}", "--step", "1")).ShouldContain("theirs");
         (await ReadAsync()).ShouldStartWith("(1,pro)");
     }
 

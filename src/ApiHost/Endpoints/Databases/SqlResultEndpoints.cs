@@ -11,7 +11,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Databases;
 
 /// <summary>The only endpoint that returns values from a database.</summary>
-internal sealed class SqlResultEndpoints(RequestSessionResolver sessions, SqlResultService results, IRegistryDirectory<InventoryDatabase> databases)
+internal sealed class SqlResultEndpoints(
+    RequestSessionResolver sessions, SqlResultService results, PreviewRowAuthorizer previews, IRegistryDirectory<InventoryDatabase> databases)
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapTypedGet("/api/v1/executions/{id}/steps/{step}/result", GetPageAsync, new RouteDoc(
@@ -37,6 +38,10 @@ internal sealed class SqlResultEndpoints(RequestSessionResolver sessions, SqlRes
         var reader = NamedResourceHelper.GetAuthor(context);
         var result = await results.ReadPageAsync(databases, reader, position.Session, step, page, isRollback, run.Grant, context.RequestAborted);
         context.Response.Headers.CacheControl = "no-store";
-        return new() { Body = result.Item, Refusal = result.Refusal };
+        if (result.Item is null || await previews.CanSeeRowsAsync(reader.Actor, run, step, context.RequestAborted))
+            return new() { Body = result.Item, Refusal = result.Refusal };
+        return page == 1
+            ? new() { Body = PreviewRowAuthorizer.WithholdRows(result.Item) }
+            : new() { Refusal = Refusal.Create(ApiError.DatabaseForbidden, PreviewRowAuthorizer.Notice) };
     }
 }

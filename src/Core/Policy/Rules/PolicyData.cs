@@ -189,6 +189,10 @@ public sealed class PolicyData
     /// <summary>The files that cannot be read without approval, even where other reads can.</summary>
     internal ImmutableArray<string> CredentialFiles { get; init; } = [];
 
+    /// <summary>The patterns that the policy adds to the shipped ones.</summary>
+    internal ImmutableArray<string> OwnCredentialFiles =>
+        [.. CredentialFiles.Except(SensitiveReads.CredentialFileDetector.ShippedPatterns, StringComparer.Ordinal)];
+
     /// <summary>The name of the policy file, as shown in denial messages.</summary>
     public string Source { get; internal init; } = BuiltInPolicyFile;
 
@@ -256,6 +260,19 @@ public sealed class PolicyData
 
     internal bool ShouldAutoApproveReads(EnvironmentProfile profile) =>
         ReadAutoApprovalProfiles.Contains(profile) || GetApprovalSettings(profile).ShouldAutoApproveReads;
+
+    /// <summary>Returns whether a read that names a credential file needs approval.</summary>
+    internal bool AsksForCredentialFiles(EnvironmentProfile profile) => !ReadAutoApprovalProfiles.Contains(profile)
+        && (GetApprovalSettings(profile).ShouldAutoApproveReads || EnvironmentProfileCatalog.GetRules(profile).Environment == TargetEnvironment.Prod);
+
+    /// <summary>Returns whether a typed query needs approval.</summary>
+    /// <param name="allowsReads">Whether the database has <c>auto_approve_reads</c>.</param>
+    public bool AsksForQueries(TargetEnvironment environment, bool allowsReads)
+    {
+        if (environment == TargetEnvironment.Dev) return false;
+        var profile = environment == TargetEnvironment.Prod ? EnvironmentProfile.ProdStandard : EnvironmentProfile.StagingStandard;
+        return AsksForCredentialFiles(profile) && !(allowsReads && Settings.ShouldAutoApproveReads);
+    }
 
     /// <summary>Returns the settings that decide approvals in a profile. No setting changes those of prod-critical or dev-flex.</summary>
     public PolicySettings GetApprovalSettings(EnvironmentProfile profile) =>

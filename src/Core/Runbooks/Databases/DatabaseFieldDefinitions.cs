@@ -111,7 +111,7 @@ public static class DatabaseFieldDefinitions
                     planned is { CanWrite: false, AutoApproveReads: true } && !d.AutoApproveReads ? "reads now require approval" : null),
             },
             CreateFlag(
-                "allow_previews", "Whether changes can be previewed and undone automatically. A preview takes locks, fires triggers and shows rows before the change is approved",
+                "allow_previews", "Whether changes can be previewed and undone automatically. A preview takes locks and fires triggers before the change is approved. If queries need approval, only approvers see its rows until then",
                 d => d.AllowPreviews, (d, v) => d with { AllowPreviews = v }) with
             {
                 Recheck = Compare((planned, d) =>

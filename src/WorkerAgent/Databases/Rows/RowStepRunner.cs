@@ -47,14 +47,29 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
             if (!session.MayHaveCommitted && UnsavedRowRunner.FindObstacle(error, context.Invocation.Step) is { } obstacle)
                 return new() { Outcome = StepOutcome.NotRun, Unsaved = obstacle };
             var failure = RowFailures.FromException(error, context.Results);
-            if (SqlErrorReporter.IsMissingPrivilege(error) && context.Database.IsPostgres)
-                context.Results.AddMessage($"HINT:  For a preview or undo, {context.Connections.User} must also read the tables that triggers change.");
-            if (error is RowChangeException { HasUnseenCascade: true })
-                context.Results.AddMessage($"HINT:  {UnseenCascadeFormatter.FormatAdvice(context.Database.Name)}");
-            if (error is RowChangeException && context.Invocation.Step.Planned!.Undo is null)
-                context.Results.AddMessage("HINT:  To run the SQL without a preview and undo, write its rollback or say why it has none.");
+            await ExplainAsync(context, error);
             return session.MayHaveCommitted ? failure : RowFailures.MarkUnchanged(failure);
         }
+    }
+
+    /// <summary>A preview also puts what has no values into its output, because its requester may not see the result yet.</summary>
+    private static async Task ExplainAsync(DatabaseStepContext context, Exception error)
+    {
+        var step = context.Invocation.Step;
+        List<string> lines = [];
+        if (SqlErrorReporter.IsMissingPrivilege(error) && context.Database.IsPostgres)
+            lines.Add($"HINT:  For a preview or undo, {context.Connections.User} must also read the tables that triggers change.");
+        if (error is RowChangeException { HasUnseenCascade: true })
+            lines.Add($"HINT:  {UnseenCascadeFormatter.FormatAdvice(context.Database.Name)}");
+        if (error is RowChangeException && step.Planned!.Undo is null)
+            lines.Add("HINT:  To run the SQL without a preview and undo, write its rollback or say why it has none.");
+        lines.ForEach(context.Results.AddMessage);
+        if (step is not { IsPreview: false, Planned: { IsDryRun: true, Undo: null } })
+            return;
+        if (SqlErrorReporter.FindMessageWithoutValues(error) is { } mistake)
+            lines.Insert(0, context.Results.Secrets.MaskMessage(mistake));
+        foreach (var line in lines)
+            await context.Invocation.WriteOutputAsync(line + "\n");
     }
 
     /// <summary>The undo of a finished run has an approval of its own, which warns instead.</summary>
