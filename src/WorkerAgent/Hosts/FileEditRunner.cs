@@ -16,14 +16,14 @@ internal static class FileEditRunner
         StepCommandRunner commands, CommandInvocation invocation, FileEditCommand edit, CancellationToken cancellationToken)
     {
         if (edit.Action == FileEditAction.Open)
-            return await OpenAsync(commands, invocation, cancellationToken);
+            return await OpenAsync(commands, invocation, edit, cancellationToken);
         var result = await commands.RunAsync(invocation, cancellationToken);
         return result with { IsUnchanged = HostChangeObserver.HasFailedByItself(result) && result.ExitCode == FileEditScript.UnchangedExitCode };
     }
 
     /// <summary>Ordinary output would lose the bytes that are not UTF-8, and the lines of a private key.</summary>
     private static async Task<StepExecutionResult> OpenAsync(
-        StepCommandRunner commands, CommandInvocation invocation, CancellationToken cancellationToken)
+        StepCommandRunner commands, CommandInvocation invocation, FileEditCommand edit, CancellationToken cancellationToken)
     {
         using var report = new MemoryStream();
         var call = invocation with { CaptureOutput = source => source.CopyWithLimitAsync(report, MaxReportBytes) };
@@ -32,7 +32,11 @@ internal static class FileEditRunner
             return result;
         if (report.Length == MaxReportBytes)
             return result with { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, Detail = "the file is too large to edit" };
-        await invocation.WriteOutputAsync(OpenedFile.FormatOutput(report.ToArray(), text => EditedSecrets.Hide(invocation.Step.Redactor, text)));
+        var credentials = new StepCredentialFiles(invocation.Step.Planned!);
+        await invocation.WriteOutputAsync(OpenedFile.FormatOutput(
+            report.ToArray(),
+            text => EditedSecrets.Hide(invocation.Step.Redactor, text),
+            path => edit.Kind == EditedKind.File && (credentials.Contains(path) || credentials.Contains(edit.Path))));
         return result;
     }
 }

@@ -83,7 +83,7 @@ internal sealed class HostRollbackRunner(StepCommandRunner commands, CommandInvo
         if (report.GetValue("token") is { } token)
         {
             _conflictTokens[host.Name] = token;
-            await client.WriteAsync(RestoreReportFormatter.FormatConflicts(report, _step.Redactor.MaskText));
+            await client.WriteAsync(RestoreReportFormatter.FormatConflicts(report, _step));
             var detail = RestoreReportFormatter.ListConflicts(report).FirstOrDefault();
             return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExitCode, ExitCode = 1, Detail = detail };
         }

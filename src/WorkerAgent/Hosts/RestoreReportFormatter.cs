@@ -1,12 +1,10 @@
-using Cavra.Actors.Policy.SensitiveReads;
+using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Hosts;
 
 /// <summary>Describes what restoring has changed on a host, or would change after a conflict or in an undo.</summary>
 internal static class RestoreReportFormatter
 {
-    private static readonly CredentialFileDetector CredentialFiles = new([]);
-
     internal static IEnumerable<string> ListConflicts(HostReport report)
     {
         var cause = report.Has("interrupted") ? "differs from its saved copy" : "was changed by another user or process during or after the step";
@@ -20,13 +18,13 @@ internal static class RestoreReportFormatter
             .Distinct(StringComparer.Ordinal);
     }
 
-    internal static string FormatConflicts(HostReport report, Func<string, string> mask) =>
-        string.Concat(ListConflicts(report).Select(line => line + ".\n")) + $"Restoring anyway makes this change:\n{FormatChanges(report, mask, [])}";
+    internal static string FormatConflicts(HostReport report, StepExecution step) =>
+        string.Concat(ListConflicts(report).Select(line => line + ".\n")) + $"Restoring anyway makes this change:\n{FormatChanges(report, step, [])}";
 
     /// <param name="privatePaths">The files whose diff approvers get separately.</param>
-    internal static string FormatUndo(HostReport report, Func<string, string> mask, ImmutableArray<string> privatePaths) =>
+    internal static string FormatUndo(HostReport report, StepExecution step, ImmutableArray<string> privatePaths) =>
         string.Concat(ListConflicts(report).Select(line => $"Warning: {line}. Approving restores it anyway.\n"))
-        + FormatChanges(report, mask, privatePaths)
+        + FormatChanges(report, step, privatePaths)
         + string.Concat(report.GetLines("repeat").Select(line => FormatRepeat(line[0], line[1], isRunning: line[2] != "inactive")));
 
     /// <summary>Returns whether restoring would leave every file, service and container as it is.</summary>
@@ -42,7 +40,7 @@ internal static class RestoreReportFormatter
         var originals = report.GetFiles("original");
         return from entry in report.GetFiles("current")
                let original = originals.GetValueOrDefault(entry.Key, entry.Value)
-               select (entry.Key, HideCredentials(entry.Key, entry.Value), HideCredentials(entry.Key, original));
+               select (entry.Key, entry.Value, original);
     }
 
     internal static string FormatResult(HostReport report)
@@ -62,9 +60,17 @@ internal static class RestoreReportFormatter
         ? $"This repeats the ticket's later {verb} of {service}, so that it uses the restored files.\n"
         : $"The ticket's later {verb} of {service} is not repeated, because it is not running.\n";
 
-    /// <summary>No inspection shows the content of a credential file, even if everyone can read it.</summary>
-    private static HostFile HideCredentials(string path, HostFile file) =>
-        file.Kind == HostFileKind.File && CredentialFiles.IsCredentialFile(path) ? file with { Privacy = ContentPrivacy.Private } : file;
+    /// <summary>Also hides the same content under another name, because a step may have moved or copied a credential file.</summary>
+    private static IEnumerable<(string Path, HostFile Before, HostFile After)> HideCredentials(
+        List<(string Path, HostFile Before, HostFile After)> files, StepCredentialFiles credentials)
+    {
+        var digests = files.Where(file => credentials.Contains(file.Path)).SelectMany(file => new[] { file.Before, file.After })
+            .Where(file => file.Content is [_, ..]).Select(file => file.Digest).ToHashSet(StringComparer.Ordinal);
+        return files.Select(file => (file.Path, Hide(file.Path, file.Before), Hide(file.Path, file.After)));
+
+        HostFile Hide(string path, HostFile file) =>
+            digests.Contains(file.Digest) ? file with { Privacy = ContentPrivacy.Private } : credentials.Hide(path, file);
+    }
 
     private static bool IsLeftRunning(string[] line) => line is [_, "active", "start"];
 
@@ -85,10 +91,11 @@ internal static class RestoreReportFormatter
             .Concat(report.GetLines("left").Select(line => $"leave container {line[0]} as it is"))
             .Concat(report.GetLines("service").Select(FormatService));
 
-    private static string FormatChanges(HostReport report, Func<string, string> mask, ImmutableArray<string> privatePaths)
+    private static string FormatChanges(HostReport report, StepExecution step, ImmutableArray<string> privatePaths)
     {
-        var files = ListFiles(report).Select(file => file with { Before = file.Before with { HasPrivateDiff = privatePaths.Contains(file.Path) } });
+        var files = HideCredentials([.. ListFiles(report)], new(step.Planned!))
+            .Select(file => file with { Before = file.Before with { HasPrivateDiff = privatePaths.Contains(file.Path) } });
         var warnings = report.GetLines("warning").Select(line => $"Warning: {line[0]}.\n").Distinct(StringComparer.Ordinal);
-        return string.Concat(warnings) + FileChangeFormatter.Format(files, ListActions(report), mask);
+        return string.Concat(warnings) + FileChangeFormatter.Format(files, ListActions(report), step.Redactor.MaskText);
     }
 }

@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
@@ -12,9 +11,8 @@ namespace Cavra.Actors.WorkerAgent.Hosts;
 /// <summary>Shows what an undo would restore on one host. Only approvers see the keys and rules in a private file that controls access.</summary>
 internal sealed class UndoPreviewer(CommandInvocation invocation, HostReport report)
 {
-    private static readonly CredentialFileDetector CredentialFiles = new([]);
-
     private readonly StepExecution _step = invocation.Step;
+    private readonly StepCredentialFiles _credentials = new(invocation.Step.Planned!);
 
     internal async Task<StepExecutionResult> ShowAsync(StepExecutionResult result, CancellationToken cancellationToken)
     {
@@ -26,7 +24,7 @@ internal sealed class UndoPreviewer(CommandInvocation invocation, HostReport rep
             HasOnlyPublicFiles = report.GetFiles("current").Values.All(file => file.Privacy == ContentPrivacy.Public),
             Findings = RestoreReportFormatter.ChangesNothing(report) ? UndoFindings.NothingToRestore : null,
         };
-        var text = RestoreReportFormatter.FormatUndo(report, _step.Redactor.MaskText, [.. privateFiles.Select(file => file.Path)]);
+        var text = RestoreReportFormatter.FormatUndo(report, _step, [.. privateFiles.Select(file => file.Path)]);
         return await invocation.CompletePreviewAsync(result, text, FileChangeFormatter.HardLinkNotes, report.GetValue("token") ?? "");
     }
 
@@ -37,7 +35,7 @@ internal sealed class UndoPreviewer(CommandInvocation invocation, HostReport rep
     {
         foreach (var (path, current, original) in RestoreReportFormatter.ListFiles(report))
         {
-            if (current.Digest == original.Digest || !AccessFiles.Covers(new("write", path)) || CredentialFiles.IsCredentialFile(path))
+            if (current.Digest == original.Digest || !AccessFiles.Covers(new("write", path)) || _credentials.Contains(path))
                 continue;
             var before = report.AddPrivateContent(current);
             var after = report.AddPrivateContent(original);

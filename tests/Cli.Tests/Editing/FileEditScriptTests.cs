@@ -52,6 +52,27 @@ public sealed class FileEditScriptTests : IDisposable
     }
 
     [Theory]
+    [InlineData("TAG=oldword\n", "TAG=new\n")]
+    [InlineData("LOGIN=oldword\n", "")]
+    [InlineData("LOGIN=oldword\n", "# LOGIN=oldword\n")]
+    [InlineData("export LOGIN=\"oldword\"", "export LOGIN=\"oldword\"\nTAG=new\n")]
+    [InlineData("ann:oldword\noldword==\n", "bob:new\n")]
+    [InlineData($"URL=postgres://oldword:{Secret}@db/x\n", "")]
+    public async Task Edit_CredentialFile_ShowsOnlyWhatWasTyped(string before, string after)
+    {
+        const string Kept = "MAIL=keptword\n";
+        Content = Kept + before;
+        await ShellAsync("chmod 755 .; chmod 644 \"$1\"");
+        var edit = (await OpenAsync(isCredentialFile: true)).CreateEdit(Kept + after);
+
+        FindProblem(edit).ShouldBeNull();
+        await RunAsync(edit);
+
+        edit.Format().ShouldNotMatch("keptword|oldword");
+        Content.ShouldBe(Kept + after);
+    }
+
+    [Theory]
     [InlineData("dash")]
     [InlineData("bash")]
     [InlineData("busybox")]
@@ -223,13 +244,15 @@ public sealed class FileEditScriptTests : IDisposable
 
     private Task<string> ShellAsync(string script) => SetupProgramRunner.RunAsync(_folder, "sh", "-ec", script, "sh", FilePath);
 
-    private async Task<OpenedFile> OpenAsync()
+    private async Task<OpenedFile> OpenAsync(bool isCredentialFile = false)
     {
         using var redactor = new Redactor(RedactionRules.BuiltIn);
         var report = await RunAsync(new(FileEditAction.Open, EditedKind.File, FilePath));
         // The worker's output and the server each mask the text again.
-        var output = redactor.MaskText(redactor.MaskText(OpenedFile.FormatOutput(report, text => EditedSecrets.Hide(redactor, text))));
-        return OpenedFile.Parse(output).ShouldNotBeNull(output) with { IsPublic = true };
+        var output = OpenedFile.FormatOutput(report, text => EditedSecrets.Hide(redactor, text), path => isCredentialFile && path == FilePath);
+        output = redactor.MaskText(redactor.MaskText(output));
+        var file = OpenedFile.Parse(output).ShouldNotBeNull(output);
+        return isCredentialFile ? file : file with { IsPublic = true };
     }
 
     private async Task<byte[]> RunAsync(FileEditCommand command, int exitCode = 0, string prelude = "")

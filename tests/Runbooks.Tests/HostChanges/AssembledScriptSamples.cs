@@ -24,7 +24,7 @@ internal static partial class AssembledScriptSamples
         "inspect", "save", "save file", "save trees", "restore", "observe", "undo", "sources", "check", "list", "limit", "open", "edit", "upload",
         "guard", "guard undo", "guarded undo", "inspection", "host test", "compose save", "compose list", "compose limit",
         "git list", "git save", "git pull",
-        "become", "typed sudo", "prompt",
+        "become", "typed sudo", "prompt", "search",
     ];
 
     private static readonly PlannedHost Host = CertifiedCallSamples.Host with { Certificate = false };
@@ -90,6 +90,7 @@ internal static partial class AssembledScriptSamples
             "git save" => HostChangeScript.CreateStep(
                 saved with { HostChange = new() { Items = [new("checkout", "/srv/shop")], IsExpandedOnHost = true } }, "1-0", Host, isRollback: false),
             "git pull" => saved with { Command = CreateScript("git pull && true") },
+            "search" => saved with { CredentialProtection = new([], [new(new FileSearch("/srv", IsRecursive: true, [], []))]) },
             "become" => saved with { Become = "root" },
             "typed sudo" => saved with { Command = CreateScript("sudo true") },
             "prompt" => saved with

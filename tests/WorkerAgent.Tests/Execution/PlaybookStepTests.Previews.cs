@@ -109,6 +109,27 @@ public sealed partial class PlaybookStepTests
     }
 
     [SshHostsFact]
+    public async Task Preview_CredentialFile_HasNoContentButIsCoveredByTheDigest()
+    {
+        const string Play = """
+            - hosts: all
+              gather_facts: false
+              tasks:
+                - lineinfile: {path: /tmp/shop.env, regexp: ^LOGIN, line: LOGIN=new}
+                - copy: {content: "hush-2\n", dest: /tmp/new.env}
+            """;
+        var folder = CreateFolder();
+        await hostFixture.Hosts.RunCommandAsync("web-1", "printf 'MAIL=hush-0\\nLOGIN=hush-1\\n' >/tmp/shop.env");
+
+        var approved = await RunPreviewAsync(Play, folder);
+        await hostFixture.Hosts.RunCommandAsync("web-1", "sed -i s/hush-1/hush-3/ /tmp/shop.env");
+
+        approved.Output.ShouldNotContain("hush");
+        approved.Output.ShouldMention("diff hidden ... credentials ... removed: 1, added: 1");
+        (await RunPreviewAsync(Play, folder)).Digest.ShouldNotBe(approved.Digest);
+    }
+
+    [SshHostsFact]
     public async Task Playbook_VaultValueInAnsibleError_IsMasked()
     {
         var folder = CreateFolder(("secrets.yml", "part: hush-with-hyphens\n"));

@@ -31,6 +31,8 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
     /// <summary>The folder's path on this machine.</summary>
     internal string LocalFolder => Directory.CreateDirectory(_host.Root + Folder).FullName;
 
+    internal PolicyData Policy { get; init; } = TeamPolicy;
+
     internal int Port { get; init; } = 22;
 
     internal string RunKey { get; private set; } = "";
@@ -73,7 +75,7 @@ internal sealed class HostChangeRig(SandboxFixture sandbox, SshHostFixture hosts
             Version = 1,
             RunbookDigest = "",
             Profile = EnvironmentProfile.ProdStandard,
-            Policy = TeamPolicy,
+            Policy = Policy,
             Inventory = TargetInventory.From(new Dictionary<string, InventoryHost> { [hostName] = host }),
         }).Plan!.Steps;
         _attempts.Clear();

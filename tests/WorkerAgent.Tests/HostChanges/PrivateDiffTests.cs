@@ -1,3 +1,5 @@
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
@@ -69,6 +71,53 @@ public sealed class PrivateDiffTests(SandboxFixture sandbox, ChangeHostsFixture 
         rig.Output.Contains("-old\n+new\n", StringComparison.Ordinal).ShouldBe(isShown, rig.Output);
         (await rig.RunAsync(3)).Detail.ShouldBeNull();
         if (isShown) (await rig.RunAsync(4)).Detail.ShouldBeNull();
+    }
+
+    [SshHostsTheory]
+    [InlineData("site.conf", "sed -i s/old/new/ @/site.conf")]
+    [InlineData(".env", "sed -i s/old/new/ @/.env")]
+    [InlineData("source", "cp @/source @/site.conf")]
+    public async Task PreviewUndoAndConflict_CredentialFileThatEveryoneCanRead_ShowNoContent(string file, string command)
+    {
+        var policy = PolicyData.Load("preset: team\ncredential_files: [site.conf]\n", out _)!;
+        await using var rig = new HostChangeRig(sandbox, await fixture.GetHostsAsync(), "gnu") { Policy = policy };
+        await rig.ShellAsync($"printf '{Marker}\\nold\\n' >{file}");
+        rig.Plan("root", HostChangeRig.FormatStep(command, "preview: auto")).ShouldBeNull();
+
+        (await rig.RunAsync(1)).Detail.ShouldBeNull();
+        var preview = rig.Output;
+        (await rig.RunAsync(2)).Detail.ShouldBeNull();
+        var changes = new PlannedUndo(new(1), rig.RunKey, [2], [2]);
+        (await rig.RunAsync(1, step => step with { Planned = step.Planned! with { Undo = changes } })).Detail.ShouldBeNull();
+        var undo = rig.Output;
+        await rig.ShellAsync("echo theirs | tee -a site.conf >>.env");
+        await rig.RollBackAsync(2);
+
+        foreach (var output in (string[])[preview, undo, rig.Output])
+        {
+            output.ShouldContain("content not shown");
+            output.ShouldNotContain(Marker);
+        }
+    }
+
+    [SshHostsTheory]
+    [InlineData("gnu")]
+    [InlineData("busybox")]
+    public async Task Search_BesideACredentialFile_RunsUnlessItWouldPrintItsValues(string host)
+    {
+        await using var rig = new HostChangeRig(sandbox, await fixture.GetHostsAsync(), host);
+        await rig.ShellAsync($"echo MAIL_LOGIN={Marker} >.env; echo 'MAIL is sent nightly' >README");
+        rig.Plan(null, "{command: [grep, -rh, MAIL, @]}", "{command: [grep, -rh, nightly, @]}", "{command: [grep, -r, MAIL, @]}").ShouldBeNull();
+
+        (await rig.RunAsync(1)).Outcome.ShouldBe(StepOutcome.Failed);
+        rig.Output.ShouldContain($"{rig.Folder}/.env, which can contain credentials");
+        rig.Output.ShouldNotContain(Marker);
+        foreach (var step in (int[])[2, 3])
+        {
+            (await rig.RunAsync(step)).Outcome.ShouldBe(StepOutcome.Succeeded, rig.Output);
+            rig.Output.ShouldContain("nightly");
+            rig.Output.ShouldNotContain(Marker);
+        }
     }
 
     private async Task<HostChangeRig> StartAsync(string host, string setup, string command)

@@ -294,6 +294,9 @@ public sealed record PlannedStep
     /// <summary>Whether the same holds for the step's artifacts.</summary>
     [Id(1301), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool HasPrivateFiles { get; init; }
 
+    /// <summary>Set on hosts if the policy has its own credential files, or a read searches. It only restricts, so no digest covers it.</summary>
+    [Id(1350), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public CredentialProtection? CredentialProtection { get; init; }
+
     /// <summary>Whether the worker also reports what will work on the host. Default: false.</summary>
     [Id(541), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool TestsHost { get; init; }
 

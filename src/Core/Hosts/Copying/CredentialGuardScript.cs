@@ -1,4 +1,4 @@
-using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -49,7 +49,7 @@ public static class CredentialGuardScript
     {
         if (copy.RefusedPaths is not { } refused)
             return "";
-        var publicNames = string.Join('|', PlannedInspection.PublicNames.Select(name => InspectionScript.ToExpression(name) + "$"));
+        var publicNames = CredentialPathExpression.Public;
         return $"""
             refused={ShellQuoting.QuoteAlways(refused)} public={ShellQuoting.QuoteAlways(publicNames)}
             refusal={ShellQuoting.QuoteAlways(FormatRefusal(copy.Path))}
@@ -60,5 +60,5 @@ public static class CredentialGuardScript
 
     /// <summary>Returns the value for <see cref="FileCopy.RefusedPaths"/>.</summary>
     internal static string ToExpression(IEnumerable<string> patterns) =>
-        $"({string.Join('|', patterns.Select(InspectionScript.ToExpression))})(/|$)";
+        $"({string.Join('|', patterns.Select(CredentialPathExpression.ToExpression))})(/|$)";
 }

@@ -23,9 +23,12 @@ public sealed record OpenedFile(FileEditCommand Edit, string Text)
     /// <summary>Whether every user of the host can read the file. Otherwise, a patch reveals only the changed lines.</summary>
     public bool IsPublic { get; init; }
 
+    /// <summary>Whether it is a credential file, of which a patch reveals only what was typed.</summary>
+    public bool HasCredentials { get; init; }
+
     /// <summary>Converts what <c>open.sh</c> printed to the step's output.</summary>
     /// <param name="hideSecrets">Replaces each line's part of each secret with a NUL character.</param>
-    public static string FormatOutput(ReadOnlySpan<byte> report, Func<string, string> hideSecrets)
+    public static string FormatOutput(ReadOnlySpan<byte> report, Func<string, string> hideSecrets, Func<string, bool> isCredentialFile)
     {
         var start = report.IndexOf((byte)'\n') + 1;
         var content = report[start..];
@@ -35,6 +38,8 @@ public sealed record OpenedFile(FileEditCommand Edit, string Text)
         text = SecretPlaceholders.Pattern.Replace(text, "\0").Replace(LiteralAsterisk, '\0');
         text = AmbiguousRegex.Replace(text, run => run.Value.Replace('*', LiteralAsterisk)).Replace("\0", "***", StringComparison.Ordinal);
         var header = Encoding.UTF8.GetString(report[..start]);
+        if (isCredentialFile(header.Split(" path=", 2)[^1].TrimEnd('\n')))
+            header = string.Join(" public=never ", header.Split([" public=yes ", " public=no "], 2, StringSplitOptions.None));
         return FormattableString.Invariant($"# lines={text.AsSpan().Count('\n')} encoding={(isLatin1 ? "latin1" : "utf8")} {header}{text}");
     }
 
@@ -58,6 +63,7 @@ public sealed record OpenedFile(FileEditCommand Edit, string Text)
             Writer = fields["writer"].Success ? fields["writer"].Value : null,
             ShouldUndoWithPatch = fields["patch"].Success,
             IsPublic = fields["public"].Success,
+            HasCredentials = fields["credentials"].Success,
         };
     }
 
@@ -68,7 +74,11 @@ public sealed record OpenedFile(FileEditCommand Edit, string Text)
     public static bool IsPublicOutput(string output) => HeaderRegex.Match(output).Groups["public"].Success;
 
     /// <summary>Returns the command that gives the file this text. Its patch is empty if nothing differs.</summary>
-    public FileEditCommand CreateEdit(string text) => Edit with { Patch = UnifiedDiff.FormatHunks(Text, KeepConventions(text), IsPublic) };
+    public FileEditCommand CreateEdit(string text)
+    {
+        var patch = UnifiedDiff.FormatHunks(Text, KeepConventions(text), IsPublic);
+        return Edit with { Patch = HasCredentials ? CredentialPatchMasker.Mask(patch) : patch };
+    }
 
     /// <summary>Takes back what editors change unasked. Removing every CR, or only the byte order mark, is a repair and stays.</summary>
     private string KeepConventions(string text)
@@ -91,7 +101,8 @@ public sealed record OpenedFile(FileEditCommand Edit, string Text)
     private static BoundedRegex HeaderRegex => field ??= new(
         """
         ^\#\ lines=(?<lines>[0-9]{1,7})\ encoding=(utf8|(?<latin1>latin1))\ kind=(?<kind>file|unit|crontab)\ version=(?<version>\w+)
-        \ writer=(-|(?<writer>\S+))\ undo=(copy|(?<patch>patch))\ public=(no|(?<public>yes))\ source=(-|(?<source>\S+))\ path=(?<path>.+)\n
+        \ writer=(-|(?<writer>\S+))\ undo=(copy|(?<patch>patch))\ public=(no|(?<public>yes)|(?<credentials>never))
+        \ source=(-|(?<source>\S+))\ path=(?<path>.+)\n
         """,
         RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, limitMs: 5000);
 }

@@ -95,8 +95,8 @@ public static class InspectionScript
         if (inspection.Searches.IsDefault)
             return "";
         var program = $"""
-            credentials={Quote(string.Join('|', inspection.CredentialFiles.Select(pattern => ToExpression(pattern) + "(/|$)")))}
-            public={Quote(string.Join('|', PlannedInspection.PublicNames.Select(pattern => ToExpression(pattern) + "$")))}
+            credentials={Quote(CredentialPathExpression.FromPatterns(inspection.CredentialFiles))}
+            public={Quote(CredentialPathExpression.Public)}
             {version.Load("inspection-read")}{string.Concat(inspection.Searches.Select(FormatSearch))}say searched
             """;
         var accounts = inspection.Accounts.DefaultIfEmpty(host.User);
@@ -107,14 +107,6 @@ public static class InspectionScript
             ? $"run_as {Quote(account)} \"$search_program\" || run_as \"$login\" \"$search_program\"\n"
             : $"check_as {Quote(account)} \"$search_program\"\n";
     }
-
-    internal static string ToExpression(string pattern) => "/" + string.Concat(pattern.Trim('/').Select(character => character switch
-    {
-        '*' => "[^/]*",
-        '?' => "[^/]",
-        '.' or '[' or '\\' or '(' or ')' or '+' or '{' or '|' or '^' or '$' => $"\\{character}",
-        _ => $"{character}",
-    }));
 
     private static string FormatUndoCheck(PlannedStep step, PlannedHost host, HostScriptVersion version)
     {

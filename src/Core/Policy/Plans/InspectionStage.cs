@@ -87,7 +87,7 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
         CanRead = command => CanRead(InspectionReadRule.CreateRead(step, command)),
         CheckUserSwitch = CheckUserSwitch,
         IsCredentialFile = path => CredentialFiles.IsCredentialFile(path),
-        CredentialFiles = [.. request.Policy.CredentialFiles.Except(CredentialFileDetector.ShippedPatterns, StringComparer.Ordinal)],
+        CredentialFiles = request.Policy.OwnCredentialFiles,
     };
 
     private bool CanRead(PlannedStep read)

@@ -178,6 +178,7 @@ public sealed class PlanCompiler
     {
         ReadSearchPlanner.AddInspections(_request, _steps);
         AgentDownloadRule.Apply(_request, _steps, _problems);
+        CredentialProtectionPlanner.Apply(_request, _steps);
         PrivacyPlanner.MarkSteps(_request, _steps);
     }
 

@@ -13,6 +13,7 @@ internal sealed class CredentialReadFinder
 {
     public const string UnknownFile = "a file whose name is known only at run time";
 
+    private const string UncheckedFiles = "all files in a container or in a directory that is known only at run time";
     private const int MaxPathLength = 80;
 
     private readonly CommandAnalysisResult _facts;
@@ -34,7 +35,10 @@ internal sealed class CredentialReadFinder
     {
         try
         {
-            return new CredentialReadFinder(question, facts, data) { _searches = searches }.FindRead();
+            var read = new CredentialReadFinder(question, facts, data) { _searches = searches }.FindRead();
+            if (read is not null || searches is not null || !question.IsOnHosts)
+                return read;
+            return PrintedSearchFinder.Find(question, facts, data).HasUncheckedSearch ? UncheckedFiles : null;
         }
         catch (UnsupportedShellException)
         {

@@ -57,6 +57,8 @@ internal static class FileOperandCatalog
         for (var i = 0; i < arguments.Count; i++)
         {
             var word = arguments[i];
+            if (command.Program == "find" && IsExcludedName(arguments, i))
+                continue;
             if (!acceptsOptions || word.Text is not ['-', _, ..] || word.Source?.Expansions is [{ Offset: 0 }, ..])
             {
                 // An unquoted expansion can supply the pattern and the files.
@@ -75,6 +77,11 @@ internal static class FileOperandCatalog
         return (operands, options);
     }
 
+    /// <summary>Returns whether the argument is the name in <c>! -name NAME</c>, and nothing in the call can reverse that test.</summary>
+    private static bool IsExcludedName(IReadOnlyList<ShellWord> arguments, int index) =>
+        index > 2 && arguments[index - 1].Text is "-name" or "-iname" && arguments[index - 2].Text is "!" or "-not"
+        && arguments[index - 3].Text is not ("!" or "-not") && !arguments.Any(word => word.Text is "-o" or "-or" or "," or "(");
+
     /// <summary>Returns the directories of a listing, and those tests of <c>find</c> that every listed file passes.</summary>
     public static (List<ShellWord> Roots, ImmutableArray<string> Tests) SplitListing(AnalyzedCommand command)
     {
@@ -86,10 +93,22 @@ internal static class FileOperandCatalog
             return (SplitArguments(command).Operands, []);
         if (words.Exists(word => word.Text is "-o" or "-or" or "," or "-printf" or "-execdir"))
             return (roots, []);
-        var tests = words.Skip(roots.Count).Chunk(2)
-            .TakeWhile(pair => pair is [{ Text: "-name" or "-iname" or "-type" or "-mtime" or "-mmin" or "-maxdepth" }, { Dynamic: false }])
-            .Where(pair => pair[0].Text is "-name" or "-iname");
-        return (roots, [.. tests.SelectMany(pair => pair).Select(word => word.Text)]);
+        return (roots, ListLeadingNameTests(words[roots.Count..]));
+    }
+
+    private static ImmutableArray<string> ListLeadingNameTests(List<ShellWord> words)
+    {
+        List<string> tests = [];
+        while (true)
+        {
+            var isNegated = words is [{ Text: "!" or "-not" }, ..];
+            words = isNegated ? words[1..] : words;
+            if (words is not [{ Text: "-name" or "-iname" or "-type" or "-mtime" or "-mmin" or "-maxdepth" } test, { Dynamic: false } value, ..])
+                return [.. tests];
+            if (test.Text is "-name" or "-iname")
+                tests.AddRange(isNegated ? ["!", test.Text, value.Text] : (string[])[test.Text, value.Text]);
+            words = words[2..];
+        }
     }
 
     /// <summary>Returns the text after each <c>r</c> or <c>R</c> that may be sed's command to print a file.</summary>
@@ -106,6 +125,7 @@ internal static class FileOperandCatalog
         "cut" => "bcdf",
         "sort" => "kt",
         "sed" => "e",
+        "diff" => "x",
         "awk" or "gawk" or "mawk" or "nawk" => "Fv",
         _ => Searchers.Contains(program) ? "ABCdem" : "",
     };

@@ -69,6 +69,9 @@ internal sealed class ScriptPathResolver
     public static string ToHostPath(PathPattern path) =>
         path.Names is ["home", "user", ..] ? string.Join('/', path.Names.Skip(2).Prepend("~")) : path.ToString();
 
+    /// <summary>Returns whether the text has the name that stands in a plan for a value from an earlier step.</summary>
+    public static bool HasPlaceholder(string text) => PlaceholderRegex.IsMatch(text);
+
     public IEnumerable<PathPattern> Resolve(ShellWord word) => ListTexts(word).SelectMany(Resolve);
 
     /// <summary>Returns the paths within an argument, as in <c>--file=PATH</c>, <c>-fPATH</c>, <c>@PATH</c> or <c>HEAD:PATH</c>.</summary>
@@ -168,6 +171,8 @@ internal sealed class ScriptPathResolver
             return null;
         }
     }
+
+    private static BoundedRegex PlaceholderRegex => field ??= new(@"steps\.[\w-]+\.\w|run\.timestamp", limitMs: 5000);
 
     private static BoundedRegex UrlRegex => field ??= new(@"^(?!file:)[a-z]+://", limitMs: 5000);
 

@@ -17,6 +17,7 @@ internal sealed class HostPreviewCalculator
     private readonly List<PlannedStep> _earlier;
     private readonly ImmutableArray<HostOperation> _operations;
     private readonly DiffPrivacy? _privacy;
+    private readonly StepCredentialFiles _credentials;
 
     internal HostPreviewCalculator(HostReport report, StepExecution step, PlannedHost host)
     {
@@ -32,6 +33,7 @@ internal sealed class HostPreviewCalculator
             _earlier.RemoveAll(change => change.HostChange!.Items.Except(_owner.Inspection?.Items ?? step.Planned!.HostChange!.Items).Any());
         _operations = [.. DiffOperations.List(_owner).SelectMany(ExpandMatches)];
         _privacy = _owner.Inspection is { } inspection ? new(report, inspection) : null;
+        _credentials = new(_owner);
     }
 
     /// <summary>Whether the result could tell the requester about files that they cannot read without approval.</summary>
@@ -41,7 +43,7 @@ internal sealed class HostPreviewCalculator
     internal async Task<HostPreview> CalculateAsync(PreviewContentReader contents, CancellationToken cancellationToken)
     {
         await contents.LoadUploadsAsync(cancellationToken);
-        var tree = new HostFileTree(_report.GetFiles("current"), (path, file) => _privacy?.IsSecret(path, file) ?? file.IsOwnerOnly);
+        var tree = new HostFileTree(_report.GetFiles("current"), IsSecret);
         var accounts = new HostAccounts(_report);
         var simulator = new FileOperationSimulator(tree, accounts, contents);
         try
@@ -61,6 +63,8 @@ internal sealed class HostPreviewCalculator
         }
     }
 
+    private bool IsSecret(string path, HostFile file) => _privacy?.IsSecret(path, file) ?? (file.IsOwnerOnly || _credentials.Contains(path));
+
     private HostPreview Compare(Dictionary<string, HostFile> before, HostFileTree tree, HostAccounts accounts)
     {
         var after = tree.TakeSnapshot();
@@ -70,6 +74,7 @@ internal sealed class HostPreviewCalculator
         var obstacle = FindObstacle(files, tree, accounts);
         var renames = ConcurrentWriteFilter.IgnoreUntouchedContent(_operations, before, after);
         files = ConcurrentWriteFilter.OmitRenames(files, renames);
+        files = files.ConvertAll(file => file with { After = _credentials.Hide(file.Path, file.After) });
         if (_privacy is not null)
             files = files.ConvertAll(file => AddNames(file.Path, _privacy.Review(file.Path, file.Before), _privacy.Review(file.Path, file.After)));
         var services = _operations.Where(operation => operation.Kind == HostOperationKind.Service)

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -244,6 +245,7 @@ public sealed class AnsibleConnector : StepConnector
             [
                 .. HelperFiles.Select(name => new ConnectorFile(name, ReadHelperFile(name))),
                 new("inventory.yml", AnsibleInventoryWriter.BuildInventoryYaml(call.Step.Hosts, knownHosts)),
+                new("credential-files", $"{CredentialPathExpression.ForStep(call.Step)}\n{CredentialPathExpression.Public}"),
                 new("others", string.Concat(access.BlockedNames.Select(name => $" {name} "))),
                 new("other-waves", string.Concat(access.UnreachableStepHostNames.Select(name => $" {name} "))),
                 .. CreateRunFiles(call, playbook, access),

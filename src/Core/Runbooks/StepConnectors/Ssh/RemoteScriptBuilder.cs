@@ -56,7 +56,7 @@ internal static class RemoteScriptBuilder
     public static string BuildScript(
         StepCommand command, string workingDirectory, CommandOutputMarkers marks, bool hasFiles = false, PrivilegeEscalation? become = null,
         InputFile? folder = null, bool loadsProfile = false, bool readsInput = false, AdHocShellScript? adHoc = null, string? guardEntry = null,
-        string? sudoStart = null, string? hooks = null)
+        string? sudoStart = null, string? hooks = null, string? searchCheck = null)
     {
         var changeDirectory = BuildChangeDirectory(workingDirectory, hasFolder: folder is not null);
         var begin = QuoteForShell(marks.Begin.TrimEnd('\n'));
@@ -83,7 +83,8 @@ internal static class RemoteScriptBuilder
         script.Append(hooks).Append(ConnectorLaunch.SecretsMarker);
         script.Append("printf '%s\\n' ").Append(begin).Append("; printf '%s\\n' ").Append(begin).Append(" >&2\n");
         if (become is null)
-            script.Append("( ").Append(changeDirectory).Append(BuildRunCommand(command, marks, hasFiles, selectsShell: adHoc is not null))
+            script.Append("( ").Append(changeDirectory).Append(searchCheck)
+                .Append(BuildRunCommand(command, marks, hasFiles, selectsShell: adHoc is not null))
                 .Append(readsInput ? "\n) 3<&-\ncavra_status=$?\n" : "\n) </dev/null 3<&-\ncavra_status=$?\nkill $cavra_watcher 2>/dev/null\n");
         else
             script.Append(EscalationScriptBuilder.BuildRunCommand(become, workingDirectory, changeDirectory, QuoteArguments(command, hasFiles)));

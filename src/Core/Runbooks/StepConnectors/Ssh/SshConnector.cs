@@ -5,6 +5,7 @@ using Cavra.Actors.Hosts.Checkouts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.FileEdits;
+using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Hosts.Prompts;
@@ -186,7 +187,8 @@ public sealed class SshConnector : StepConnector
             adHoc: adHoc,
             guardEntry: call.IsGuarded ? GuardScript.BuildEntry(call.Step) : null,
             sudoStart: call.SudoCredential is null ? null : TypedSudoScript.BuildStart(command, call.Scripts),
-            hooks: PromptHooks.BuildExport(call));
+            hooks: PromptHooks.BuildExport(call),
+            searchCheck: SearchCheckScript.Build(call));
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
         return GetRequiredHost(call).Certificate
             ? CertificateScriptBuilder.BuildScript(

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
 import re
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any
 
 from cavra_vault import MASK, masker
 
 CHECKSUMS = "cavra_checksums"
+CREDENTIALS = "cavra_credentials"
 RESTRICTED = "cavra_restricted"
 SKIPPED_KEYS = ("dst_binary", "src_binary", "dst_larger", "src_larger")
 FIRST_WORD = re.compile(r"[\w.-]+")
@@ -27,9 +30,9 @@ def render_diff(diff: dict[str, Any], format_diff: Callable[[Any], str]) -> str:
     lines = text.rstrip("\n").split("\n") if text else []
     header_length = 2 if text.startswith("--- before") else 0
     header, body = lines[:header_length], lines[header_length:]
-    if body and isinstance(diff.get("after"), str) and masker.is_secret_file(diff["after"], source):
+    if body and (reason := explain_hidden_content(diff, source)):
         counts = [sum(line.startswith(sign) for line in body) for sign in "-+"]
-        shown = [f"diff hidden: the content comes from Ansible Vault (lines removed: {counts[0]}, added: {counts[1]})"]
+        shown = [f"diff hidden: {reason} (lines removed: {counts[0]}, added: {counts[1]})"]
         hidden = body
     else:
         shown = mask_replaced_values(body, mask_lines(body)) if header else masker.mask("\n".join(body)).split("\n")
@@ -39,6 +42,25 @@ def render_diff(diff: dict[str, Any], format_diff: Callable[[Any], str]) -> str:
     shown = [masker.mask(line) for line in header] + shown
     hidden += [line for line, masked in zip(header, shown) if line != masked]
     return "\n".join([*shown, describe_masked("\n".join(hidden))] if hidden else shown)
+
+
+def explain_hidden_content(diff: dict[str, Any], source: str) -> str | None:
+    if isinstance(diff.get("after"), str) and masker.is_secret_file(diff["after"], source):
+        return "the content comes from Ansible Vault"
+    # A diff of a file's mode or owner has mappings instead of texts.
+    has_content = not isinstance(diff.get("before"), dict)
+    return "the file can contain credentials" if has_content and diff.get(CREDENTIALS) else None
+
+
+def is_credential_file(path: str) -> bool:
+    credentials, public = load_path_expressions()
+    return bool(re.search(credentials, "/" + path)) and not re.search(public, "/" + path)
+
+
+@functools.cache
+def load_path_expressions() -> list[str]:
+    """Returns the expressions for the policy's credential files, and for the names that never are one."""
+    return Path(__file__).resolve().with_name("credential-files").read_text(encoding="utf-8").rsplit("\n", 1)
 
 
 def describe_masked(hidden: str) -> str:

@@ -19,7 +19,7 @@ from ansible.utils.hashing import checksum
 sys.path.append(os.path.dirname(os.path.realpath(__file__)))
 
 from cavra_checks import install_checks  # noqa: E402
-from cavra_diff import CHECKSUMS, RESTRICTED, SKIPPED_KEYS  # noqa: E402
+from cavra_diff import CHECKSUMS, CREDENTIALS, RESTRICTED, SKIPPED_KEYS, is_credential_file  # noqa: E402
 from cavra_fetch import fetched_files  # noqa: E402
 from cavra_inventory import install_inventory  # noqa: E402
 from cavra_vault import masker  # noqa: E402
@@ -115,7 +115,10 @@ def mark_module_diffs() -> None:
 
 
 def mark_if_restricted(action: Any, diff: Any, path: str) -> None:
-    """The diff of a file that not everyone can read is shown without context lines."""
+    """The diff of a file that not everyone can read is shown without context lines, and that of a credential file not at all."""
+    if isinstance(diff, dict) and is_credential_file(path):
+        diff[CREDENTIALS] = True
+        return
     before = diff.get("before") if isinstance(diff, dict) else None
     if not before or not isinstance(before, (str, bytes)):
         return
