@@ -67,6 +67,7 @@ internal static class ReadOnlyArgumentChecks
         // As root, testing another configuration gives nginx's directories to the user that it names.
         "nginx-main-config" => parsed => !parsed.GetOptionValues("p").Any()
             && parsed.GetOptionValues("c").All(file => file is { Dynamic: false, Text: "/etc/nginx/nginx.conf" }),
+        "gcloud-summary" => GcloudProjectionCheck.UsesOnlySummaryFields,
         "rpm-query" => IsPlainRpmQuery,
         "apt-packages" => parsed => parsed.Operands.TrueForAll(IsAptPackage),
         // Without a cache-only option, yum and dnf download and store repository metadata.
