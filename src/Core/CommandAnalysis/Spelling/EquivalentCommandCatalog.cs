@@ -77,6 +77,12 @@ internal static partial class EquivalentCommandCatalog
             .. ListOptionSpellings(text, "f", "--force"),
         ],
         "chmod" or "chown" => ListOptionSpellings(text, "R", "--recursive"),
+        "aws" =>
+        [
+            .. ListOptionSpellings(text, "", "--delete"),
+            .. ListOptionSpellings(text, "", "--force"),
+            .. ListOptionSpellings(text, "", "--recursive"),
+        ],
         "rpm" => ListOptionSpellings(text, "e", "--erase"),
         "pacman" => ListOptionSpellings(text, "R", "--remove"),
         "apt" or "apt-get" when text is "autopurge" or "auto-remove" => ["autoremove"],

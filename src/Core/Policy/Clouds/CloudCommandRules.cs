@@ -43,11 +43,18 @@ internal sealed class CloudCommandRules(PlannedCloud cloud) : ITargetCommandRule
 
     public bool NamesRemoteObjects(AnalyzedCommand command) => cloud.Programs.Contains(command.Program);
 
-    /// <summary>An unquoted variable could be a word such as <c>rm</c>, but the AWS CLI takes no verb after its operation.</summary>
+    /// <summary>These rules look at every argument, but a name or a variable after the verb cannot be an action.</summary>
     public bool IsWaived(CommandRule rule, CommandAnalysisResult facts) =>
-        rule is { Id: "destructive.orchestrators", Effect: RuleEffect.TwoKeys }
+        rule is { Id: "destructive.orchestrators" or "destructive.cloud", Effect: RuleEffect.TwoKeys }
         && facts.Commands.Concat(facts.Implied.Commands).Where(command => CommandRuleMatcher.MatchesRule(rule, command))
-            .All(command => CloudVerbs.HasWrittenOperation(command) && !CommandRuleMatcher.MatchesAsWritten(rule, command));
+            .All(command => CloudVerbs.RemoveNames(command) is { } bare && !CommandRuleMatcher.MatchesRule(rule, bare));
+
+    public RuleHit? FindDeletion(CommandAnalysisResult facts, PolicyData data)
+    {
+        if (facts.Commands.Any(command => IsDestructive(command, facts, data)))
+            return Destructive;
+        return facts.Commands.Any(LocalOperandFinder.IsSyncWithComputedOptions) ? ComputedSync : null;
+    }
 
     public IEnumerable<(RuleEffect Effect, RuleHit Rule)> FindHits(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
     {
@@ -56,10 +63,8 @@ internal sealed class CloudCommandRules(PlannedCloud cloud) : ITargetCommandRule
         if (question.Login is not null && ReadOnlyStepAnalyzer.IsReadOnly(question, data))
             yield break;
 
-        if (facts.Commands.Any(command => IsDestructive(command, facts, data)))
-            yield return (RuleEffect.TwoKeys, Destructive);
-        else if (facts.Commands.Any(LocalOperandFinder.IsSyncWithComputedOptions))
-            yield return (RuleEffect.TwoKeys, ComputedSync);
+        if (FindDeletion(facts, data) is { } deletion)
+            yield return (RuleEffect.TwoKeys, deletion);
         yield return (RuleEffect.Approval, AppearsToRead(question, facts, data)
             ? new(TargetCommandRules.ReadRuleId, $"This read needs approval, because {ExplainRead(question, facts, data)}.")
             : new(TargetCommandRules.ChangeRuleId, $"A command that can change the cloud {cloud.Name} needs approval."));
@@ -68,8 +73,10 @@ internal sealed class CloudCommandRules(PlannedCloud cloud) : ITargetCommandRule
     private bool IsOwnProgram(AnalyzedCommand command, PolicyData data) =>
         cloud.Programs.Contains(command.Program) && CommandRuleMatcher.IsTrustedProgramPath(data, command.Path);
 
+    /// <summary>The command behind a wrapper such as <c>timeout</c> is judged by itself.</summary>
     private static bool IsDestructive(AnalyzedCommand command, CommandAnalysisResult facts, PolicyData data) =>
         !LocalUtilities.Contains(command.Program) && !data.ShellBuiltins.Contains(command.Path)
+        && WrapperCommandSyntax.FindByProgram(command.Program) is null
         && !ReadOnlyStepAnalyzer.IsReadOnlyInvocation(command, facts, data) && CloudVerbs.NamesDeletion(command);
 
     private string ExplainRead(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)

@@ -10,41 +10,46 @@ namespace Cavra.Actors.Policy.Clouds;
 /// </summary>
 internal static class CloudVerbs
 {
-    private static readonly FrozenSet<string> Deletions = WordSet.FromText(
-        "delete deletion destroy rm rb terminate stop reboot deregister purge prune kill deallocate");
+    private static readonly FrozenSet<string> KnownPrograms = WordSet.FromText("aws az gcloud gsutil hcloud terraform tofu");
 
-    private static readonly FrozenSet<string> Reads = WordSet.FromText(
-        "describe list ls get show head cat read access lookup search filter query scan output print presign download");
-
-    private static readonly FrozenSet<string> Changes = WordSet.FromText(
-        "create update set put add apply deploy start restart reset resize run invoke import restore patch edit cp mv sync rsync remove enable disable");
+    private static readonly FrozenSet<string> NameOptionEndings = WordSet.FromText(
+        "name names id ids identifier bucket key prefix group cluster service instance server project secret description");
 
     /// <summary>Returns whether the command deletes or stops something, or computes its verb.</summary>
     public static bool NamesDeletion(AnalyzedCommand command)
     {
-        var operands = ListOperands(command);
-        if (operands.Take(command.Program == "aws" ? 2 : 0).Any(word => word.Dynamic) && !command.HasVariants)
+        var call = CloudCall.Parse(command);
+        if (call.Verb is { Dynamic: true } && KnownPrograms.Contains(command.Program) && !command.HasVariants)
             return true;
-        if (operands.Exists(word => Deletions.Contains(FindVerb(word)) || word.Text.EndsWith("-deletion", StringComparison.Ordinal)))
-            return !operands.Exists(word => FindVerb(word) is "cancel" or "get" or "describe");
-
-        var texts = command.Arguments.Select(word => word.Text).ToList();
-        var isSync = texts.Exists(text => text is "sync" or "rsync");
-        return texts.Exists(text => text is "DELETE" or "-XDELETE" or "--request=DELETE")
-            || (isSync && texts.Exists(text => text.StartsWith("--delete", StringComparison.Ordinal) || HasLetter(text, 'd')));
+        if (IsFinalRead(command, call))
+            return !KnownPrograms.Contains(command.Program) && HasDeletingOption(command);
+        return IsDeletion(call.Verb?.Text ?? "") || HasDeletingOption(command)
+            || ListKeywords(command, call).Any(word => CloudVocabulary.Deletions.Contains(word.Text))
+            || (!HasClearVerb(command, call) && ListValues(command, call).Any(word => IsDeletion(word.Text)));
     }
 
-    /// <summary>Returns whether this is a call of the AWS CLI whose service and operation no variable can change.</summary>
-    public static bool HasWrittenOperation(AnalyzedCommand command) =>
-        command.Program == "aws" && ListOperands(command) is [{ Dynamic: false }, { Dynamic: false } operation, ..]
-        && !command.Arguments.Take(command.Arguments.ToList().LastIndexOf(operation)).Any(word => word.Splits);
+    /// <summary>Returns the command without the names of its resources, or null if Cavra cannot tell which words those are.</summary>
+    public static AnalyzedCommand? RemoveNames(AnalyzedCommand command)
+    {
+        var call = CloudCall.Parse(command);
+        if (!KnownPrograms.Contains(command.Program) || !HasClearVerb(command, call) || NamesDeletion(command))
+            return null;
+        var options = call.Rest.Where(word => CloudCall.IsOption(word) && !word.Dynamic);
+        return command with { Arguments = [.. ListKeywords(command, call), call.Verb!.Value, .. options] };
+    }
 
     public static bool NamesRead(AnalyzedCommand command)
     {
-        if (CopiesToOutput(command))
-            return true;
-        var verbs = ListOperands(command).Take(command.Program == "aws" ? 2 : int.MaxValue).Select(FindVerb).ToList();
-        return verbs.Exists(Reads.Contains) && !verbs.Exists(Changes.Contains) && !NamesDeletion(command);
+        var call = CloudCall.Parse(command);
+        if (call is not { IsCertain: true, Verb: { Dynamic: false } verb } || NamesDeletion(command))
+            return false;
+        if (verb.Text == "cp")
+            return CopiesToOutput(command);
+        if (!CloudVocabulary.Reads.Contains(CloudVocabulary.FindVerb(verb.Text)))
+            return false;
+
+        // A word such as `access` or `search` can also be a group, with the verb after it.
+        return IsFinalRead(command, call) || !ListKeywords(command, call).Any(word => IsChange(word.Text));
     }
 
     private static bool CopiesToOutput(AnalyzedCommand command)
@@ -53,16 +58,86 @@ internal static class CloudVerbs
         return operands is [.., "cp", var source, "-" or "/dev/stdout"] && source.Contains("://", StringComparison.Ordinal);
     }
 
-    private static bool HasLetter(string text, char letter) => text is ['-', not '-', ..] && text.Contains(letter, StringComparison.Ordinal);
+    private static bool IsChange(string word) => CloudVocabulary.Changes.Contains(word) || CloudVocabulary.AmbiguousChanges.Contains(word);
 
-    /// <summary>Returns <c>delete</c> for <c>delete-bucket</c>, <c>batch-delete-image</c> and <c>apps:delete</c>.</summary>
-    private static string FindVerb(ShellWord word)
+    private static bool IsDeletion(string word)
     {
-        if (word.Dynamic || word.Text.AsSpan().ContainsAny('/', '.', '='))
-            return "";
-        var parts = word.Text.Split(':')[^1].Split('-');
-        return parts is ["batch" or "admin" or "force", var verb, ..] ? verb : parts[0];
+        var verb = CloudVocabulary.FindVerb(word);
+        var endsInDeletion = word.EndsWith("-deletion", StringComparison.Ordinal) || word.EndsWith("-delete", StringComparison.Ordinal);
+        return CloudVocabulary.Deletions.Contains(verb) || (endsInDeletion && verb is not ("" or "cancel" or "get" or "describe" or "list"));
     }
+
+    /// <summary>Returns whether the verb is a read after which only names can follow.</summary>
+    private static bool IsFinalRead(AnalyzedCommand command, CloudCall call)
+    {
+        if (call is not { IsCertain: true, Verb: { Dynamic: false } verb })
+            return false;
+        if (command.Program == "aws")
+            return CloudVocabulary.Reads.Contains(CloudVocabulary.FindVerb(verb.Text));
+        return CloudVocabulary.FinalReads.Contains(verb.Text)
+            && !call.Groups.Exists(group => CloudVocabulary.Changes.Contains(group.Text) || CloudVocabulary.Deletions.Contains(group.Text));
+    }
+
+    /// <summary>An unknown word where the verb is expected can also be an unknown group.</summary>
+    private static bool HasClearVerb(AnalyzedCommand command, CloudCall call)
+    {
+        if (call is not { IsCertain: true, Verb: { Dynamic: false } verb })
+            return false;
+        if (command.Program is "aws" or "az")
+            return true;
+        var first = CloudVocabulary.FindVerb(verb.Text);
+        var isKnown = CloudVocabulary.Reads.Contains(first) || IsChange(first);
+        var canBeGroup = CloudVocabulary.AmbiguousChanges.Contains(first) || (first != verb.Text && verb.Text.EndsWith('s'));
+        return isKnown && (!canBeGroup || first is "add" or "remove" or "set" or "update" or "get" or "list");
+    }
+
+    /// <summary>Lists the words besides the verb that can be an action, such as <c>delete</c> in <c>az rest --method delete</c>.</summary>
+    private static IEnumerable<ShellWord> ListKeywords(AnalyzedCommand command, CloudCall call)
+    {
+        if (IsFinalRead(command, call))
+            return [];
+
+        // A product's name, such as `run` in `gcloud run services`, is no action.
+        var groups = call.Groups.Where((word, index) => index > 0 || !CloudVocabulary.AmbiguousChanges.Contains(word.Text));
+        return groups.Concat(ListValues(command, call)).Where(word => !word.Dynamic && !word.Text.Contains('-', StringComparison.Ordinal));
+    }
+
+    /// <summary>Lists the operands and option values after the verb, except those that certainly are names.</summary>
+    private static IEnumerable<ShellWord> ListValues(AnalyzedCommand command, CloudCall call)
+    {
+        var hasOnlyNamedOperands = command.Program == "aws" && call.IsCertain;
+        for (var index = 0; index < call.Rest.Count; index++)
+        {
+            var option = index > 0 && CloudCall.IsOption(call.Rest[index - 1]) ? call.Rest[index - 1].Text : null;
+            var isName = option is null ? hasOnlyNamedOperands : IsNameOption(command.Program, option);
+            if (!isName && call.Rest[index] is { Dynamic: false } word && !CloudCall.IsOption(word))
+                yield return word;
+        }
+    }
+
+    /// <summary>Another program can have a switch of the same name, with the verb after it.</summary>
+    private static bool IsNameOption(string program, string option) => CloudCall.TakesValue(program, option)
+        || (KnownPrograms.Contains(program) && !option.StartsWith("--no-", StringComparison.Ordinal)
+            && !option.Contains('=', StringComparison.Ordinal) && NameOptionEndings.Contains(option.Split('-')[^1]));
+
+    private static bool HasDeletingOption(AnalyzedCommand command)
+    {
+        var texts = command.Arguments.Select(word => word.Text).ToList();
+        if (texts.Exists(IsDeleteMethod))
+            return true;
+        if (texts.Contains("apply") && texts.Exists(text => text.Split('=') is ["-destroy" or "--destroy", ..] and not [_, "false"]))
+            return true;
+        return texts.Exists(text => text is "sync" or "rsync") && texts.Exists(IsDeleteOption);
+    }
+
+    private static bool IsDeleteMethod(string text) =>
+        text is "DELETE" || (text is ['-', ..] && text.EndsWith("XDELETE", StringComparison.Ordinal))
+        || (text.Split('=') is [var option, "DELETE" or "delete"]
+            && (CloudCall.Abbreviates(option, "--request") || CloudCall.Abbreviates(option, "--method")));
+
+    private static bool IsDeleteOption(string text) =>
+        text.StartsWith("--delete", StringComparison.Ordinal) || CloudCall.Abbreviates(text.Split('=')[0], "--delete")
+        || (text is ['-', not '-', ..] && text.Contains('d', StringComparison.Ordinal));
 
     /// <summary>A word after a long option counts as its value, unless it is a verb by itself.</summary>
     private static List<ShellWord> ListOperands(AnalyzedCommand command)
@@ -71,7 +146,7 @@ internal static class CloudVerbs
         return [.. words.Where((word, index) => word.Text is not ['-', _, ..] && (index == 0 || !IsValue(word, words[index - 1].Text)))];
 
         static bool IsValue(ShellWord word, string previous) =>
-            previous is ['-', '-', ..] && !previous.Contains('=', StringComparison.Ordinal) && !Deletions.Contains(word.Text)
+            previous is ['-', '-', ..] && !previous.Contains('=', StringComparison.Ordinal)
             && !previous.StartsWith("--no-", StringComparison.Ordinal) && previous is not ("--quiet" or "--debug");
     }
 }

@@ -35,7 +35,7 @@ internal static class CommandRuleMatcher
     }
 
     /// <summary>A deny rule matches only the words that are written out.</summary>
-    internal static bool MatchesAsWritten(CommandRule rule, AnalyzedCommand command) => MatchesRule(rule with { Effect = RuleEffect.Deny }, command);
+    private static bool MatchesAsWritten(CommandRule rule, AnalyzedCommand command) => MatchesRule(rule with { Effect = RuleEffect.Deny }, command);
 
     private static string ExplainSplitWord(CommandRule rule, CommandAnalysisResult facts)
     {

@@ -21,6 +21,9 @@ internal interface ITargetCommandRules
     /// <summary>Returns whether a rule of the policy matches only by a guess that this target's own rules make better.</summary>
     bool IsWaived(CommandRule rule, CommandAnalysisResult facts);
 
+    /// <summary>Returns the target's own two-approver rule if one of the commands deletes something, or null.</summary>
+    RuleHit? FindDeletion(CommandAnalysisResult facts, PolicyData data);
+
     /// <summary>Lists the target's own rules that match the command.</summary>
     IEnumerable<(RuleEffect Effect, RuleHit Rule)> FindHits(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data);
 }

@@ -12,6 +12,17 @@ internal static class TargetCommandRules
     public const string ReadRuleId = "reads.target";
     public const string ChangeRuleId = "approval.target";
 
+    /// <summary>The rules for a step whose cloud is not known yet. Every cloud recognizes the same deletions.</summary>
+    public static ITargetCommandRules ForAnyCloud { get; } = Find(new()
+    {
+        Kind = InventoryCloud.KindName,
+        Name = "",
+        Labels = ImmutableSortedDictionary<string, string>.Empty,
+        Endpoints = [],
+        Logins = [],
+        Settings = ImmutableSortedDictionary<string, string>.Empty,
+    })!;
+
     public static ITargetCommandRules? Find(PlannedTarget? target) => PlannedCloud.From(target) is { } cloud ? new CloudCommandRules(cloud) : null;
 
     /// <summary>Returns whether the step looks like a read on its target, but is not proven to be one.</summary>
