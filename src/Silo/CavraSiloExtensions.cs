@@ -109,6 +109,7 @@ public static class CavraSiloExtensions
         services.AddGrains(settings);
         services.AddNotifications(settings.Notifications).AddAssurance(settings);
         services.AddServiceAccounts(settings).AddSchedules(settings).AddHooks(settings).AddRetention(settings).AddRunbookSources(settings);
+        services.AddSingleton<FolderIndexLoader>();
         services.AddStandingApprovals(settings).AddSingleton<StoredScriptReader>().AddTransient<SessionStarter>();
         // A cluster client leaves recovery, host imports and notifications to the silos.
         if (settings.Cluster.Role == ClusterRole.Client) return services;

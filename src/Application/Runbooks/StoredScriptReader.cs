@@ -19,7 +19,7 @@ public sealed class StoredScriptReader(IInputFileStore files, PolicyDataProvider
     {
         var steps = plan.Steps.Where(step => step.Omitted is null && StepFolder.FindArchive(step) is not null).ToList();
         if (steps.Count == 0 || !format.Supports(FormatFeature.StoredScripts)) return default;
-        var analyzer = new StoredScriptAnalyzer(policy.GetForTenant(tenant), plan.EnvironmentProfile);
+        var analyzer = new StoredScriptAnalyzer(policy.GetForTenant(tenant));
         using var redactor = new Redactor(redaction);
         var scripts = new List<StoredScript>();
         var length = 0;

@@ -73,6 +73,7 @@ internal static class RunbookCommands
             }
             call.Printer.PrintStatus($"{runbook.RunbookId} version {runbook.Version} {runbook.Digest}");
             RunbookRefreshCommand.PrintDependencies(call.Printer, runbook);
+            foreach (var warning in runbook.ScriptWarnings) call.Printer.PrintStatus("warning: " + warning);
             call.Printer.WriteLines(runbook.Source);
             return ExitCodes.Ok;
         });

@@ -64,6 +64,7 @@ internal static class SourceCommands
                 $"a policy change is waiting for an admin to accept it: {proposalId}" : source.Policy),
             ("skipped", source.State.LeftOut.ToText()),
             ("updated", $"{source.UpdatedAt.ToLocalTimeText()} by {source.UpdatedBy}"));
+        foreach (var warning in source.State.Warnings) call.Printer.PrintLine("warning: " + warning);
         if (source.State.Problem is not { Exists: true } problem)
             return;
         var summary = problem.Commit.Exists ? $"commit {FormatCommit(problem.Commit)} was rejected" : "sync failed";

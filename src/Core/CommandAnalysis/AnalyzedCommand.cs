@@ -22,6 +22,9 @@ internal sealed record AnalyzedCommand
     /// <summary>The program name or path as written.</summary>
     public required string Path { get; init; }
 
+    /// <summary>The word that computes the program's name, for one of <see cref="CommandAnalysisResult.ComputedCommands"/>.</summary>
+    public ShellWord? ComputedName { get; init; }
+
     public required IReadOnlyList<ShellWord> Arguments { get; init; }
 
     public required CommandOrigin Origin { get; init; }
@@ -97,6 +100,9 @@ internal static class OpaqueCommandKinds
     /// <summary>SQL comes from a file or a pipe.</summary>
     public const string HiddenSql = "hidden-sql";
 
+    /// <summary>The detail of a <see cref="HiddenScript"/> for a shell that has neither code nor a written file name.</summary>
+    public const string ShellInputDetail = "a shell reads its commands from standard input";
+
     public static readonly IReadOnlySet<string> All = new HashSet<string>(StringComparer.Ordinal)
     {
         DynamicProgram,
@@ -127,5 +133,5 @@ internal sealed record CommandAnalysisResult(
     public IReadOnlyList<AnalyzedCommand> ComputedCommands { get; init; } = [];
 
     /// <summary>What rules must match in addition. See <see cref="Spelling.ImpliedCommandFinder"/>.</summary>
-    internal CommandAnalysisResult Implied => field ??= Spelling.ImpliedCommandFinder.Find(this);
+    internal CommandAnalysisResult Implied { get => field ??= Spelling.ImpliedCommandFinder.Find(this); init; }
 }

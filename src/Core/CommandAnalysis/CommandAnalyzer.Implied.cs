@@ -26,6 +26,7 @@ internal sealed partial class CommandAnalyzer
         {
             Program = "(computed)",
             Path = "(computed)",
+            ComputedName = words[0],
             Arguments = [.. words.Skip(1)],
             Origin = origin,
             Subcommand = new Subcommand(null, []),

@@ -58,9 +58,11 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
     /// <summary>Analyzes a command that may run on inventory hosts, optionally as another account through the given programs (sudo, doas).</summary>
     public static CommandAnalysisResult Analyze(
         StepCommand command, bool isOnHosts, string? account = null, IEnumerable<string>? becomePrograms = null,
-        ImmutableArray<DeclaredTool> tools = default, bool usesKubeProxy = false, string? directory = null)
+        ImmutableArray<DeclaredTool> tools = default, bool usesKubeProxy = false, string? directory = null, string[]? parameters = null)
     {
         var analyzer = new CommandAnalyzer(isOnHosts, tools, usesKubeProxy) { _directory = directory };
+        if (parameters is not null)
+            analyzer._environment = name => name == ShellDefinition.Positional ? [parameters] : [ShellValueResolver.UnknownValue];
         if (account is not null)
         {
             // Report `become` as a sudo or doas call so that policy rules on those programs also match it.
@@ -343,7 +345,7 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
         }
 
         if (origin == CommandOrigin.Script || arguments.Any(a => a.Dynamic))
-            ReportOpaque(OpaqueCommandKinds.HiddenScript, "a shell reads its commands from standard input");
+            ReportOpaque(OpaqueCommandKinds.HiddenScript, OpaqueCommandKinds.ShellInputDetail);
     }
 
     /// <summary>Analyzes the remote command of an ssh call in the same way as a local command.</summary>

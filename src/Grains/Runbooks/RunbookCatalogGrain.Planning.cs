@@ -50,7 +50,7 @@ internal sealed partial class RunbookCatalogGrain
         if (entry is null) return (null, invalid);
         var (resolved, folderRefusal) = await ResolveFoldersAsync(entry.Runbook, null);
         if (folderRefusal is not null && folderRefusal.Code != ApiError.FolderMissing) return (null, folderRefusal);
-        // A draft is only previewed, and policy does not decide by a folder's content.
+        // A draft is only previewed, so a folder that is not uploaded yet counts as empty.
         var empty = StepFolder.GetUnstoredPaths(resolved).ToDictionary(path => path, path => new StepFolder(path, 0, new('0', 64)));
         resolved = StepFolder.AttachStoredFolders(resolved, empty);
         // Plan the draft as it would be once it is saved. Saving unchanged content keeps the stored version and its signature.

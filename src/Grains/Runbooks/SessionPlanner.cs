@@ -1,6 +1,7 @@
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.ChangeRecords;
@@ -48,6 +49,7 @@ internal sealed partial class SessionPlanner(
     TimeProvider time,
     InventoryDirectory inventory,
     IInputFileStore files,
+    FolderIndexLoader folders,
     IClusterFormat format,
     WallClock clock,
     IOnCallDirectory onCall,
@@ -295,6 +297,7 @@ internal sealed partial class SessionPlanner(
             Credentials = _credentials,
             Inventory = _inventory,
             FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
+            Folders = await folders.LoadAsync(tenant, entry.Runbook, CancellationToken.None),
         };
 
     /// <summary>Hides privileged reads and offers a grant for them, and adds the numbered steps that the caller's release expects.</summary>

@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Domain.Journal;
@@ -67,12 +68,14 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         WallClock? wallClock = null,
         IEventPublisher? publisher = null,
         ISessionOverviewStore? overviews = null,
-        Serializer? serializer = null
+        Serializer? serializer = null,
+        FolderIndexLoader? folders = null
     )
     {
         (_format, _publisher, _stepChecks) = (format, publisher, stepChecks);
         _context = new(new(this.GetPrimaryKeyLong()), GrainFactory, time, options, log, wallClock);
-        _stored = new(_context, journal, this, telemetry, hasSecondEvaluator: secondEvaluator.IsConfigured, format, protector, stepChecks, grants);
+        _stored = new(
+            _context, journal, this, telemetry, hasSecondEvaluator: secondEvaluator.IsConfigured, format, protector, stepChecks, grants, folders);
         _deadlines = new(_context, _stored, this, OnTimerTickAsync, DelayDeactivation);
         _targets = new(_context, _stored, targets);
         _dispatch = new(_context, _stored, _targets);

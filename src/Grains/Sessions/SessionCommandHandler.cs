@@ -29,6 +29,7 @@ internal sealed class SessionCommandHandler(
     /// </summary>
     public async Task<SessionReply> CreateNewSessionAsync(CreateSession command)
     {
+        if (!await stored.TryLoadFoldersAsync(command)) return CreateUnavailableReply();
         using var span = SessionTracer.StartCreationSpan(command, context.Id);
         if (span is not null) command = command with { Traceparent = span.Id };
         var decisionContext = stored.CreateDecisionContext(command.Actor.Subject, command.Actor.Tenant);

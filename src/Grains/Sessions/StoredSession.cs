@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
@@ -6,7 +7,9 @@ using Cavra.Actors.Grains.Sessions.Telemetry;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Sessions;
@@ -21,7 +24,8 @@ internal sealed partial class StoredSession(
     IClusterFormat format,
     ShellStateProtector protector,
     IStepCheckSource stepChecks,
-    IGrantStore grants
+    IGrantStore grants,
+    FolderIndexLoader? folders
 )
 {
     // A read that only an older grant covers asks for approval.
@@ -30,6 +34,7 @@ internal sealed partial class StoredSession(
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
     private ImmutableArray<byte> _lastHash;
     private Task<bool>? _loading;
+    private IReadOnlyDictionary<string, FolderIndex>? _folders;
 
     /// <summary>True until this activation first accesses the store.</summary>
     private bool _isFirstAccess = true;
@@ -51,6 +56,21 @@ internal sealed partial class StoredSession(
     public void SkipInitialLoad()
     {
         if (_isFirstAccess && _loading is null) IsStale = _isFirstAccess = false;
+    }
+
+    /// <summary>Loads the folders of a session that is about to be created. Returns false if the store cannot be read.</summary>
+    public async ValueTask<bool> TryLoadFoldersAsync(CreateSession command)
+    {
+        try
+        {
+            if (Current is null) await LoadFoldersAsync(command.Actor.Tenant, command.Plan);
+            return true;
+        }
+        catch (StoreUnavailableException e)
+        {
+            SessionLog.LogLoadFailed(context.Log, e, context.Id);
+            return false;
+        }
     }
 
     /// <summary>Loads the session if the in-memory state is stale. Returns false if the store cannot be read.</summary>
@@ -104,6 +124,7 @@ internal sealed partial class StoredSession(
         var now = TruncateToMilliseconds(ClampToLastEventTime(context.UtcNow));
         var decisionContext = new DecisionContext(context.Id, now, subject, context.Options, Policy: null)
         {
+            Folders = _folders,
             HasExternalPolicy = hasSecondEvaluator,
             SharedFormatLevel = format.Level,
             WallClockTime = context.WallClockNow,
@@ -159,13 +180,19 @@ internal sealed partial class StoredSession(
     private static DateTimeOffset TruncateToMilliseconds(DateTimeOffset timestamp) =>
         new(timestamp.UtcTicks - (timestamp.UtcTicks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero);
 
+    /// <summary>The check before each step analyzes the scripts in the plan's folders.</summary>
+    private async Task LoadFoldersAsync(TenantId tenant, SessionPlan plan) =>
+        _folders = folders is null ? null : await folders.LoadAsync(tenant, plan, CancellationToken.None);
+
     // Reads can interleave with a turn, so all callers share a single load. Otherwise a slow load could overwrite newer state.
     private async Task<bool> LoadFromJournalAsync(Func<Task<SessionHistory>>? loadHistory)
     {
         try
         {
             var history = loadHistory is null ? await journal.LoadHistoryAsync(context.Id) : await loadHistory();
-            Current = history is null ? null : SessionHistoryFold.ReplayEvents(history);
+            var loaded = history is null ? null : SessionHistoryFold.ReplayEvents(history);
+            if (loaded is { Ended: false }) await LoadFoldersAsync(loaded.Tenant, loaded.Plan);
+            Current = loaded;
             if (Current is { Ended: false }) Current = DeadlineCorrector.Correct(Current, context.UtcNow, context.Options);
             _lastHash = history is null ? default : history.Events[^1].Hash;
             var restoreId = Current is { Ended: false } && history!.RestoreId != Current.RestoreId ? history.RestoreId : null;

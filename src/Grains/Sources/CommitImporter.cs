@@ -27,8 +27,11 @@ public sealed record CommitImportResult(TakenRunbooks Runbooks, int HostCount = 
 /// and the next sync imports any part that a crash left out.
 /// </summary>
 public sealed class CommitImporter(
-    IGrainFactory grains, FolderArchiveService folders, HostEditor hosts, PolicyDataProvider policy, PolicyProposer proposer)
+    IGrainFactory grains, FolderArchiveService folders, HostEditor hosts, PolicyDataProvider policy, PolicyProposer proposer,
+    FolderIndexLoader scripts)
 {
+    private const int MaxWarnings = 50;
+
     /// <summary>Imports a commit, or returns its validation problems.</summary>
     /// <exception cref="SourceException">A file quota or the proposal limit was reached, or the hosts could not be imported.</exception>
     public async Task<CommitImportResult> ImportCommitAsync(RunbookSource source, CommitContent content, CancellationToken cancellationToken)
@@ -72,6 +75,26 @@ public sealed class CommitImporter(
                 $"The runbooks were synced, but the policy was not: {PolicyProposal.MaxOpenPerTenant} policy proposals are already waiting for admin review.",
                 content.Commit);
         return new(result, hostCount, proposal.State == ProposalState.Open ? proposal.ProposalId : null);
+    }
+
+    /// <summary>Describes the scripts of an imported commit that policy restricts. Returns a default array if there are none.</summary>
+    public async Task<ImmutableArray<string>> ListScriptWarningsAsync(
+        RunbookSource source, CommitContent content, CancellationToken cancellationToken)
+    {
+        var paths = content.Files.Where(file => !file.Folders.IsEmpty).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
+        if (paths.Count == 0) return default;
+
+        var catalog = grains.GetGrain<IRunbookCatalog>(source.Tenant.Value);
+        var warnings = new List<string>();
+        foreach (var runbook in await catalog.ListRunbooksAsync())
+        {
+            if (runbook.Origin is not { } origin || origin.Source != source.Name || !paths.Contains(origin.Path)) continue;
+            if (warnings.Count >= MaxWarnings || await catalog.GetRunbookAsync(runbook.RunbookId, null) is not { } document) continue;
+            var found = await scripts.ListWarningsAsync(source.Tenant, document, cancellationToken);
+            warnings.AddRange(found.Select(warning => $"{origin.Path}: {warning}"));
+        }
+
+        return warnings.Count == 0 ? default : [.. warnings.Take(MaxWarnings)];
     }
 
     private (PolicyData? Data, ImmutableArray<FileProblem> Problems) ReadPolicy(RunbookSource source, CommitContent content)

@@ -17,7 +17,7 @@ internal sealed class GrantScenario(TwoTeams teams, TestWorker worker) : IAsyncD
     private static readonly string[] Capabilities =
     [
         "database-steps", "sql-read-sessions", "become", "extended-reads", "ssh-login-profile", "previews", "host-changes", "host-probes",
-        StepTemplate.ListsCapability, InputFile.Capability,
+        StepTemplate.ListsCapability, InputFile.Capability, "folder-copies",
     ];
 
     public TwoTeams Teams => teams;

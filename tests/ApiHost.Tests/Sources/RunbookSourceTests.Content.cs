@@ -12,6 +12,17 @@ public sealed partial class RunbookSourceTests
         "runbook_id: rb-web\ntitle: Web\nenvironments: [dev]\nsteps:\n  - {name: Web, connector: ansible, folder: ../play, hosts: all, command: [site.yml]}\n";
 
     [Fact]
+    public async Task Sync_ScriptThatPolicyDenies_IsReported()
+    {
+        const string Runbook = "runbook_id: rb-drop\nenvironments: [prod]\nsteps: [{name: Drop, folder: ops, command: [sh, drop.sh]}]\n";
+        await _git.CommitAndPushAsync(("runbooks/drop.yaml", Runbook), ("runbooks/ops/drop.sh", "dropdb shop\n"));
+
+        var added = await AddAndSyncSourceAsync(CreateTenant());
+
+        added["state"].GetProperty("warnings")[0].ToString().ShouldMention("runbooks/drop.yaml ... denied in prod ... drop.sh ... sql.dropdb");
+    }
+
+    [Fact]
     public async Task Sync_NestedSubmodulesLinksAndAttributes_MatchARecursiveClone()
     {
         var tenant = CreateTenant();

@@ -79,7 +79,7 @@ public sealed partial class HostApprovalSystemTests
     }
 
     [Fact]
-    public async Task StoredScript_IsInTheApprovalAndTheEvidence_WithoutRaisingTheQuorum()
+    public async Task StoredScript_IsInTheApprovalAndTheEvidence_AndRaisesTheQuorum()
     {
         var folder = Directory.CreateDirectory(Path.Combine(Site.Installation.Data.Root, "tidy-scripts")).FullName;
         await File.WriteAllTextAsync(Path.Combine(folder, "tidy.sh"), "#!/bin/sh\n. ./common.sh\nrm -rf /srv/named/exports\ncat token.txt\n");
@@ -95,9 +95,9 @@ public sealed partial class HostApprovalSystemTests
         var review = await Site.RunCliAsync("approvals", $"{run}", "--as", "approver");
         await Site.RunCliAsync("run", "cancel", $"{run}", "--reason", "test");
 
-        review.ShouldMatch("(?s)rm -rf /srv/named/exports.*need two approvers.*script common.sh.*from-common");
+        review.ShouldMatch("(?s)rm -rf /srv/named/exports.*script common.sh.*from-common");
         review.ShouldNotContain("only-data");
-        waiting["approvals"]![0]!["quorum"]!.ToString().ShouldStartWith("1 of");
+        waiting["approvals"]![0]!["quorum"]!.ToString().ShouldStartWith("2 of");
         (await VaultInstallationFixture.ReadEvidenceTextAsync(Site.Installation, run)).ShouldContain("/srv/named/exports");
     }
 }

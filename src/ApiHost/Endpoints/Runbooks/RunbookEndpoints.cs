@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Policy.Plans;
@@ -18,7 +19,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 /// <summary>The endpoints that list, get, save and validate runbooks.</summary>
-internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory sources, IInputFileStore files, AccessMapProvider access)
+internal sealed class RunbookEndpoints(
+    IGrainFactory grains, ISourceDirectory sources, IInputFileStore files, AccessMapProvider access, FolderIndexLoader folders)
 {
     public static readonly Refusal NotFound = Refusal.Create(ApiError.RunbookNotFound, "The runbook or version was not found.");
 
@@ -146,6 +148,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
         var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
         var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
+        var scriptWarnings = await folders.ListWarningsAsync(tenant, document, context.RequestAborted);
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
         return new RunbookVersion
         {
@@ -158,6 +161,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
             Runbook = document.CanonicalJson,
             Uses = uses,
             Warnings = [.. warnings],
+            ScriptWarnings = scriptWarnings.Count == 0 ? default : [.. scriptWarnings],
             Origin = document.Origin,
             FollowsSource = document.Origin is { } origin ? sources.GetItems(tenant).ContainsKey(origin.Source) : null,
             CreatedAt = document.CreatedAt,
@@ -207,6 +211,7 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
         var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
+        warnings.AddRange(await folders.ListWarningsAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, document, context.RequestAborted));
         var decisions = document.FollowsAuthor && !reply.Unchanged && RunbookLoader.LoadStored(document.CanonicalJson).Runbook is { } runbook
             ? AuthorDecisions.Describe(runbook)
             : [];

@@ -27,6 +27,10 @@ internal sealed record RunbookVersion
 
     public required ImmutableArray<string> Warnings { get; init; }
 
+    /// <summary>The scripts in the runbook's folders that the active policy denies, or that need two approvers; absent when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<string> ScriptWarnings { get; init; }
+
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunbookOrigin? Origin { get; init; }
 

@@ -140,6 +140,18 @@ function Facts({ source }: { source: Source }) {
             </dd>
           </>
         )}
+        {state?.warnings && (
+          <>
+            <dt>Warnings</dt>
+            <dd>
+              {state.warnings.map((warning) => (
+                <div key={warning}>
+                  <Visible>{warning}</Visible>
+                </div>
+              ))}
+            </dd>
+          </>
+        )}
         {source.inventory && (
           <>
             <dt>Hosts</dt>

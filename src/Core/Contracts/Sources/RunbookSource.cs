@@ -138,6 +138,10 @@ public sealed record SourceState
     /// <summary>Skipped paths in the runbook directory: YAML files without a <c>runbook_id</c>, and unusable links and submodules.</summary>
     public ImmutableArray<string> LeftOut { get; init; } = [];
 
+    /// <summary>The scripts of the commit's runbooks that policy denies, or that need two approvers; absent when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<string> Warnings { get; init; }
+
     /// <summary>The reason the newest commit was not imported; null if it was imported.</summary>
     public SourceProblem? Problem { get; init; }
 }

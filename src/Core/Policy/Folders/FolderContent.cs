@@ -61,7 +61,7 @@ public sealed partial class FolderContent
 
     internal static string Normalize(string path) => Path.GetFullPath("/" + path).Trim('/');
 
-    internal static bool IsShellScript(string path, string text) =>
+    private static bool IsShellScript(string path, string text) =>
         (ShebangInterpreter.FromScript(text)?.Program ?? Path.GetExtension(path)) is "sh" or "bash" or ".sh";
 
     internal bool HasPrivateKey(string path) => _files[path].Content.Span.IndexOf("PRIVATE KEY-----"u8) >= 0;

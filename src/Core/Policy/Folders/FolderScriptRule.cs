@@ -1,88 +1,80 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Folders;
 
-/// <summary>Lets policy decide on the commands in the shell scripts that a typed command brings, instead of on the scripts' names.</summary>
-internal sealed class FolderScriptRule(PolicyQuestion question, PolicyData data)
+/// <summary>
+/// Applies policy to the commands in the shell scripts of a step's folder. Denials and two-approver rules apply to every folder. The allow
+/// list applies to the command that starts a runbook's script, and to the commands within a typed one.
+/// </summary>
+internal static class FolderScriptRule
 {
     public const string RuleId = "approval.folder-script";
 
     public static readonly RuleHit Approval = new(RuleId, "A script from the requester's folder needs approval.");
 
-    private readonly Dictionary<string, string> _scripts = question.FolderScripts.ToDictionary(s => s.Name, s => s.Value, StringComparer.Ordinal);
-    private readonly HashSet<(string Path, string? User, string? Directory)> _calls = [];
-    private readonly List<AnalyzedCommand> _commands = [];
-    private readonly List<(string Kind, string Detail)> _opaque = [];
-    private readonly HashSet<string> _functions = new(StringComparer.Ordinal);
-
-    /// <summary>Returns the facts with each call of a script replaced by its commands. Returns the same instance if there are no calls.</summary>
-    public static CommandAnalysisResult Expand(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data) =>
-        question.FolderScripts.IsEmpty ? facts : new FolderScriptRule(question, data).Expand(facts);
-
-    private CommandAnalysisResult Expand(CommandAnalysisResult facts)
+    /// <summary>Lists the denials and two-approver rules that the commands in the folder's scripts match, each once.</summary>
+    public static IEnumerable<(RuleEffect Effect, RuleHit Rule)> FindRestrictions(PolicyQuestion question, FolderIndex folder, PolicyData data)
     {
-        Add(facts);
-
-        // A script that is sourced, or started by a computed path, may be any of the named ones.
-        foreach (var path in _scripts.Keys.Where(path => _calls.All(call => call.Path != path) && MayBeStarted(path)))
-            AddScript(path, question.BecomeUser, directory: null);
-        return _calls.Count == 0 ? facts : new(_commands, _opaque, _functions) { ComputedCommands = facts.ComputedCommands };
+        var context = $"{data.Revision} {question.Profile} {question.IsOnHosts} {question.Credentials.UsesKubeProxy} {question.Command.Shell}";
+        var key = string.Join('\0', [context, question.BecomeUser, question.WorkingDirectory, .. question.BecomePrograms, .. question.Command.Argv]);
+        var scripts = folder.GetOrWalk(key, () => new FolderScriptWalker(question, folder, data).Walk(question.AnalyzeCommand(data)));
+        var hits =
+            from script in scripts
+            from hit in MatchScript(question, script, data)
+            select (hit.Effect, Rule: hit.Rule with { Reason = $"In {FormatPath(script.Path)}: {hit.Rule.Reason}" });
+        return hits.DistinctBy(hit => (hit.Effect, hit.Rule.Id));
     }
 
-    private bool MayBeStarted(string path)
+    /// <summary>Returns the facts with each call of a typed script replaced by its commands. Returns the same instance if there are none.</summary>
+    public static CommandAnalysisResult Expand(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
     {
-        var name = Path.GetFileName(path);
-        return _opaque.Count > 0 || _commands.Exists(command => command.Program == name
-            || (!command.AppearsReadOnly && command.Arguments.Any(word => Path.GetFileName(word.Text) == name)));
+        if (question.FolderScripts.IsEmpty)
+            return facts;
+        var scripts = new FolderScriptWalker(question, FolderIndex.FromScripts(question.FolderScripts), data).Walk(facts);
+        if (scripts.Count == 0)
+            return facts;
+
+        List<CommandAnalysisResult> parts = [facts, .. scripts.Select(script => script.Facts)];
+        var paths = scripts.Select(script => script.Path).ToHashSet(StringComparer.Ordinal);
+        var commands = parts.SelectMany(part => part.Commands).Where(command => FindScript(command, data) is not { } path || !paths.Contains(path));
+        var functions = parts.SelectMany(part => part.Functions).ToHashSet(StringComparer.Ordinal);
+        return new([.. commands], [.. parts.SelectMany(part => part.Opaque)], functions) { ComputedCommands = facts.ComputedCommands };
     }
 
-    private void Add(CommandAnalysisResult facts)
+    private static IEnumerable<(RuleEffect Effect, RuleHit Rule)> MatchScript(PolicyQuestion question, CalledScript script, PolicyData data)
     {
-        _opaque.AddRange(facts.Opaque);
-        _functions.UnionWith(facts.Functions);
-        foreach (var command in facts.Commands)
+        // The detail of a computed name quotes the script, which not everyone may read.
+        var hidden = script.Hidden.Select(part => part.Kind == OpaqueCommandKinds.DynamicProgram ? (part.Kind, "a program name is computed") : part);
+        var facts = new CommandAnalysisResult(script.Facts.Commands, [.. hidden], script.Facts.Functions)
         {
-            if (FindScript(command) is { } path)
-                AddScript(path, command.BecomeUser, command.Directory);
-            else
-                _commands.Add(command);
-        }
+            ComputedCommands = script.Facts.ComputedCommands,
+            Implied = script.Facts.Implied,
+        };
+        var rules = data.Rules.Where(rule => rule.Effect != RuleEffect.Approval).Select(PolicyPresetBinder.AdaptToStoredScripts);
+        foreach (var hit in PolicyEvaluator.MatchRules(rules, question, facts, data))
+            yield return hit;
+        foreach (var denial in DeniedHostChecker.FindDenials(question with { Network = [] }, facts, data))
+            yield return (RuleEffect.Deny, denial);
+        if (question.TargetRules?.FindDeletion(facts, data) is { } deletion)
+            yield return (RuleEffect.TwoKeys, deletion);
+        if (data.BlastThresholds?.ComputeForCommands(question, facts) == BlastRadius.High)
+            yield return (RuleEffect.TwoKeys, new(PolicyEvaluator.HighBlastRule, "A command with a high blast radius needs two approvals."));
     }
 
-    private void AddScript(string path, string? user, string? directory)
-    {
-        if (!_calls.Add((path, user, directory)))
-            return;
+    private static string FormatPath(string path) => string.Concat(path.Select(c => char.IsControl(c) ? '?' : c));
 
-        // Scripts that call each other from ever deeper directories would never end.
-        if (_calls.Count > 2 * FolderContent.MaxScripts)
-        {
-            _opaque.Add((OpaqueCommandKinds.HiddenScript, "the folder's scripts call each other too often to follow"));
-            return;
-        }
-
-        var script = new StepCommand { Argv = [_scripts[path]], Shell = true };
-        Add((question with { Command = script, BecomeUser = user, WorkingDirectory = directory }).AnalyzeCommand(data));
-    }
-
-    /// <summary>Returns the script that the command certainly starts, or null.</summary>
-    private string? FindScript(AnalyzedCommand command)
+    /// <summary>Returns the path of the file that the command certainly starts, or null.</summary>
+    private static string? FindScript(AnalyzedCommand command, PolicyData data)
     {
         var isShell = command.Program is "sh" or "bash" && CommandRuleMatcher.IsTrustedProgramPath(data, command.Path);
         var written = command switch
         {
             { Origin: CommandOrigin.StepShell } => null,
-            { Arguments: [{ Dynamic: false, Text: [not '-', ..] } file, ..] } when isShell => file.Text,
+            { Arguments: [{ Dynamic: false, Text: [not ('-' or '+'), ..] } file, ..] } when isShell => file.Text,
             _ => command.Path.Contains('/', StringComparison.Ordinal) ? command.Path : null,
         };
-        if (written is null || command.Directory is not { } directory || written.Split('/').Contains(".."))
-            return null;
-
-        var full = Path.GetFullPath(written, directory);
-        var path = StepFolder.IsInCopy(full) ? FolderContent.Normalize(full[StepFolder.CopyPath.Length..]) : "";
-        return _scripts.ContainsKey(path) ? path : null;
+        return written is null || written.Split('/').Contains("..") ? null : FolderScriptWalker.ResolvePath(new(written), command.Directory);
     }
 }

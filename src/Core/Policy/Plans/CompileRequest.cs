@@ -4,6 +4,7 @@ using Cavra.Actors.Digests;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Emergencies;
+using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
@@ -97,6 +98,9 @@ public sealed record CompileRequest : PlanningRequest
 
     /// <summary>The sizes of the stored files that the inputs refer to, by digest.</summary>
     public IReadOnlyDictionary<string, long> FileSizes { get; init; } = ImmutableDictionary<string, long>.Empty;
+
+    /// <summary>The folders of the runbook's steps, by digest. The runbook's digest covers them.</summary>
+    public IReadOnlyDictionary<string, FolderIndex>? Folders { get; init; }
 
     /// <summary>The external policy engine's decisions on the plan as compiled without them, or null if no engine is configured.</summary>
     public ExternalPolicyDecisions? ExternalDecisions { get; init; }

@@ -23,10 +23,10 @@ internal sealed class StepDecider(
     public PlannedStep Decide(PlannedStep planned, RunbookStep step)
     {
         planned = planned with { BlastRadius = ComputeBlastRadius(planned, step) };
-        var builtInDecision = PolicyEvaluator.Evaluate(PolicyQuestion.ForStep(planned, request.Profile), request.Policy);
+        var builtInDecision = PolicyEvaluator.Evaluate(PolicyQuestion.ForStep(planned, request.Profile), request.Policy, request.Folders);
         var decision = builtInDecision;
         var rollbackQuestion = PolicyQuestion.ForRollback(planned, request.Profile);
-        var rollbackDecision = rollbackQuestion is null ? null : PolicyEvaluator.Evaluate(rollbackQuestion, request.Policy);
+        var rollbackDecision = rollbackQuestion is null ? null : PolicyEvaluator.Evaluate(rollbackQuestion, request.Policy, request.Folders);
         if (request.ExternalDecisions is { } externalDecisions)
         {
             decision = externalDecisions.ApplyToDecision(decision, planned.Number, isRollback: false);

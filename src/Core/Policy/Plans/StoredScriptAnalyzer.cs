@@ -7,11 +7,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>Finds the scripts in a folder that steps name, and warns if policy would restrict them as commands.</summary>
-public sealed class StoredScriptAnalyzer(PolicyData policy, EnvironmentProfile profile)
+/// <summary>Finds the scripts in a folder that steps name, so that approvers can read them.</summary>
+public sealed class StoredScriptAnalyzer(PolicyData policy)
 {
     private const int MaxScripts = FolderContent.MaxScripts;
-    private const int MaxWarnings = 5;
 
     private readonly CredentialFileDetector _credentials = new(policy.CredentialFiles);
 
@@ -59,17 +58,6 @@ public sealed class StoredScriptAnalyzer(PolicyData policy, EnvironmentProfile p
             return script with { Warnings = ["It can contain credentials, so it is not shown."] };
         if (files.FindText(path) is not { } text)
             return script with { Warnings = ["It is too large to show, or is not text."] };
-        var warnings = FolderContent.IsShellScript(path, text) ? ListWarnings(text, steps[0]) : [];
-        return script with { Text = text, Warnings = [.. warnings.Take(MaxWarnings)] };
-    }
-
-    private IEnumerable<string> ListWarnings(string text, PlannedStep step)
-    {
-        var question = PolicyQuestion.ForStep(step with { Command = new() { Argv = [text], Shell = true } }, profile);
-        var facts = question.AnalyzeCommand(policy);
-        return from rule in policy.Rules
-               where rule.Effect is RuleEffect.Deny or RuleEffect.TwoKeys && CommandRuleMatcher.FindMatch(rule, question, facts) is not null
-               let consequence = rule.Effect == RuleEffect.Deny ? "be denied" : "need two approvers"
-               select $"As a command, this script would {consequence}: {rule.Reason} [{rule.Id}]";
+        return script with { Text = text };
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Reflection;
 using System.Security.Cryptography;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Presets;
@@ -126,10 +127,17 @@ internal sealed record BlastRadiusThresholds(int Medium, int High, ImmutableArra
         var radiusByHosts = hostCount >= High ? BlastRadius.High : hostCount >= Medium ? BlastRadius.Medium : BlastRadius.Low;
         if (Commands.IsEmpty || radiusByHosts == BlastRadius.High)
             return radiusByHosts;
-        var facts = question.AnalyzeCommand();
+        return new[] { radiusByHosts, ComputeForCommands(question, question.AnalyzeCommand()) }.Max();
+    }
+
+    /// <summary>Returns the blast radius that the commands have on any number of hosts.</summary>
+    public BlastRadius ComputeForCommands(PolicyQuestion question, CommandAnalysisResult facts)
+    {
+        if (!Profiles.IsEmpty && !Profiles.Contains(question.Profile))
+            return BlastRadius.Low;
         // `kubectl get pods -A` changes nothing, whatever the rest of its step does.
         return Commands.Where(c => CommandRuleMatcher.FindMatch(c.Rule with { ExceptsReads = true }, question, facts) is not null)
-            .Select(c => c.Radius).Append(radiusByHosts).Max();
+            .Select(c => c.Radius).Append(BlastRadius.Low).Max();
     }
 }
 

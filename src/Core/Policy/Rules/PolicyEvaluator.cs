@@ -41,14 +41,15 @@ public static class PolicyEvaluator
     public const string UnreadableRule = "policy.unreadable";
 
     /// <summary>Evaluates one command against the policy.</summary>
-    public static PolicyDecision Evaluate(PolicyQuestion question, PolicyData data)
+    /// <param name="folders">The folders of the plan's steps, by digest. Without them, only a typed command's own scripts are analyzed.</param>
+    public static PolicyDecision Evaluate(PolicyQuestion question, PolicyData data, IReadOnlyDictionary<string, FolderIndex>? folders = null)
     {
         var hits = new List<(RuleEffect Effect, RuleHit Rule)>();
         if (data.DenyAllReason is { } problem)
             return BuildDecision(question.Profile, data, [(RuleEffect.Deny, new RuleHit(UnreadableRule, problem))]);
         var typed = question.AnalyzeCommand(data);
         var facts = FolderScriptRule.Expand(question, typed, data);
-        hits.AddRange(MatchRules(question, AddEquivalentCommands(question, facts), data));
+        hits.AddRange(MatchRules(data.Rules, question, AddEquivalentCommands(question, facts), data));
         if (!ReferenceEquals(facts, typed))
             hits.Add((RuleEffect.Approval, FolderScriptRule.Approval));
         var targetHits = question.TargetRules?.FindHits(question, facts, data) ?? [];
@@ -59,6 +60,8 @@ public static class PolicyEvaluator
             && SandboxProfile.FindByName(EnvironmentProfileCatalog.GetRules(question.Profile).Name) is { AllowsNetwork: false } profile)
             hits.Add((RuleEffect.Deny, new RuleHit(NoNetworkRule,
                 $"{profile.Name} does not allow network access for steps on the worker. Use prod-standard, or run the step on an inventory host.")));
+        if (question.FolderDigest is { } digest && folders?.GetValueOrDefault(digest) is { } folder)
+            hits.AddRange([.. FolderScriptRule.FindRestrictions(question, folder, data).Where(own => !hits.Exists(hit => IsSameRule(hit, own)))]);
         if (question.BlastRadius == BlastRadius.High)
             hits.Add((RuleEffect.TwoKeys, new RuleHit(HighBlastRule, "A step with a high blast radius needs two approvals.")));
         if (hits.Exists(hit => hit.Effect == RuleEffect.TwoKeys) && facts.Commands.Any(ContainerRules.DeletesVolumes))
@@ -84,10 +87,14 @@ public static class PolicyEvaluator
         return BuildDecision(question.Profile, data, hits);
     }
 
-    private static IEnumerable<(RuleEffect Effect, RuleHit Rule)> MatchRules(PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
+    private static bool IsSameRule((RuleEffect Effect, RuleHit Rule) first, (RuleEffect Effect, RuleHit Rule) second) =>
+        first.Effect == second.Effect && first.Rule.Id == second.Rule.Id;
+
+    internal static IEnumerable<(RuleEffect Effect, RuleHit Rule)> MatchRules(
+        IEnumerable<CommandRule> rules, PolicyQuestion question, CommandAnalysisResult facts, PolicyData data)
     {
         var targetRules = question.TargetRules;
-        foreach (var rule in data.Rules)
+        foreach (var rule in rules)
         {
             if (targetRules?.IsWaived(rule, facts) == true)
                 continue;

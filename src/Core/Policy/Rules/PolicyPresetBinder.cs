@@ -68,6 +68,10 @@ internal static class PolicyPresetBinder
         };
     }
 
+    /// <summary>The denial of code that cannot be analyzed upholds the allow list, which does not apply within a stored script.</summary>
+    public static CommandRule AdaptToStoredScripts(CommandRule rule) =>
+        rule.Id == ShippedUnanalyzableRule ? rule with { Id = UnanalyzableRule, Effect = RuleEffect.TwoKeys, Reason = UnanalyzableReason } : rule;
+
     private static IEnumerable<CommandRule> AdaptRule(CommandRule rule, PolicySettings settings) =>
         rule.Id != ShippedUnanalyzableRule || !settings.CanApproveUnanalyzableCode ? [rule] :
         [

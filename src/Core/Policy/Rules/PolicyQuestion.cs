@@ -82,7 +82,13 @@ public sealed record PolicyQuestion
     /// <inheritdoc cref="PlannedStep.Login"/>
     internal string? Login { get; init; }
 
-    internal bool HasFolder { get; init; }
+    /// <summary>The digest of the step's folder, or null if it has none.</summary>
+    internal string? FolderDigest { get; init; }
+
+    internal bool HasFolder => FolderDigest is not null;
+
+    /// <summary>The values of a script's <c>$1</c>, <c>$2</c> and so on, or null if they are unknown.</summary>
+    internal string[]? Parameters { get; init; }
 
     /// <inheritdoc cref="Runbooks.CommandFolder.Scripts"/>
     internal ImmutableArray<NamedValue> FolderScripts { get; init; } = [];
@@ -107,7 +113,8 @@ public sealed record PolicyQuestion
     internal CommandAnalysisResult AnalyzeCommand(PolicyData? data = null)
     {
         var tools = data?.Tools ?? [];
-        var facts = CommandAnalyzer.Analyze(Command, IsOnHosts, BecomeUser, BecomePrograms, tools, Credentials.UsesKubeProxy, WorkingDirectory);
+        var facts = CommandAnalyzer.Analyze(
+            Command, IsOnHosts, BecomeUser, BecomePrograms, tools, Credentials.UsesKubeProxy, WorkingDirectory, Parameters);
         return SourceAndSocatRule.RemoveNamedSources(facts, this, data);
     }
 
@@ -142,7 +149,7 @@ public sealed record PolicyQuestion
         Target = TargetKinds.FindForStep(step)?.DescribeToPolicy(step),
         TargetRules = TargetCommandRules.Find(step.Target),
         Login = step.Login,
-        HasFolder = StepFolder.FindArchive(step) is not null,
+        FolderDigest = StepFolder.FindArchive(step)?.Sha256,
         FolderScripts = step.TypedFolder?.Scripts ?? [],
         EnforcesReadOnly = step.EnforceReadOnly,
         IsDryRun = step.IsDryRun,
@@ -166,7 +173,7 @@ public sealed record PolicyQuestion
         Target = TargetKinds.FindForStep(step)?.DescribeToPolicy(step),
         TargetRules = TargetCommandRules.Find(step.Target),
         Login = step.Login,
-        HasFolder = StepFolder.FindArchive(step) is not null,
+        FolderDigest = StepFolder.FindArchive(step)?.Sha256,
         FolderScripts = step.TypedFolder?.Scripts ?? [],
         EnforcesReadOnly = step.EnforceReadOnly,
         WorkingDirectory = step.WorkingDirectory,

@@ -27,7 +27,7 @@ public static class CommandRechecker
         var (profile, policy) = (request.Plan.EnvironmentProfile, request.Policy);
         var isFilled = request.Progress.IsFilled(step.Number);
         var isCausedByValues = isFilled && !request.HasPolicyChanged;
-        var current = EvaluateStep(step, profile, policy);
+        var current = EvaluateStep(request, step);
         if (DecisionStrictnessComparer.IsStricterThanApproved(current, step, request.Plan.ValidationMode))
             return new(CreateDenial(request, current, isCausedByValues), isCausedByValues);
         if (!isFilled && !request.HasPolicyChanged)
@@ -62,7 +62,7 @@ public static class CommandRechecker
         if (FindStricterRollback(request, step) is { } rollback)
             return rollback with { Reason = $"The rollback of step {step.Number} could not run: {rollback.Reason}" };
         if (PolicyQuestion.ForPreview(step, profile) is { } question
-            && PolicyEvaluator.Evaluate(question, policy) is { Verdict: Verdict.Deny } preview)
+            && PolicyEvaluator.Evaluate(question, policy, request.Folders) is { Verdict: Verdict.Deny } preview)
             return preview with { Reason = $"The preview of step {step.Number} is denied: {preview.Reason}" };
         return step.Decision.Rules.Any(rule => rule.Id == RuleHit.ReadOnlyRuleId)
             && !variants.TrueForAll(s => ReadOnlyStepAnalyzer.IsReadOnly(PolicyQuestion.ForStep(s, profile), policy))
@@ -74,25 +74,27 @@ public static class CommandRechecker
     {
         var questions = PerHostOutputResolver.GetDistinctCommandVariants(step)
             .Select(s => PolicyQuestion.ForRollback(s, request.Plan.EnvironmentProfile)).OfType<PolicyQuestion>();
-        return EvaluateStrictest(questions, request.Policy) is { } current
+        return EvaluateStrictest(request, questions) is { } current
             && (current.Verdict == Verdict.Deny || (current.TwoKey && !step.Decision.TwoKey)
                 || (step.Decision.Verdict == Verdict.Allow && DecisionStrictnessComparer.IsUnknownOrSensitive(current)))
                 ? current
                 : null;
     }
 
-    private static PolicyDecision EvaluateStep(PlannedStep step, EnvironmentProfile profile, PolicyData policy)
+    private static PolicyDecision EvaluateStep(StepCheckRequest request, PlannedStep step)
     {
+        var (profile, policy) = (request.Plan.EnvironmentProfile, request.Policy);
         if (LatestEvaluations.TryGetValue(step, out var latest) && latest.Profile == profile && ReferenceEquals(latest.Policy, policy))
             return latest.Decision;
         var questions = PerHostOutputResolver.GetDistinctCommandVariants(step).Select(s => PolicyQuestion.ForStep(s, profile));
-        var decision = EvaluateStrictest(questions, policy)!;
+        var decision = EvaluateStrictest(request, questions)!;
         LatestEvaluations.AddOrUpdate(step, new(profile, policy, decision));
         return decision;
     }
 
-    private static PolicyDecision? EvaluateStrictest(IEnumerable<PolicyQuestion> questions, PolicyData policy) =>
-        questions.Select(question => PolicyEvaluator.Evaluate(question, policy)).MaxBy(DecisionStrictnessComparer.GetStrictnessLevel);
+    private static PolicyDecision? EvaluateStrictest(StepCheckRequest request, IEnumerable<PolicyQuestion> questions) => questions
+        .Select(question => PolicyEvaluator.Evaluate(question, request.Policy, request.Folders))
+        .MaxBy(DecisionStrictnessComparer.GetStrictnessLevel);
 
     private static PolicyDecision ToDenial(RuleHit hit, PolicyData policy) =>
         new() { Verdict = Verdict.Deny, Reason = hit.Reason, Rules = [hit], Revision = policy.DecisionRevision };

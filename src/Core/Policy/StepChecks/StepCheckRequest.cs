@@ -1,3 +1,4 @@
+using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
@@ -34,6 +35,9 @@ public sealed record StepCheckRequest
 
     /// <summary>The active policy.</summary>
     public required PolicyData Policy { get; init; }
+
+    /// <summary>The folders of the plan's steps, by digest.</summary>
+    public IReadOnlyDictionary<string, FolderIndex>? Folders { get; init; }
 
     /// <summary>The current inventory, or null to trust the plan's copy.</summary>
     public TargetInventory? Inventory { get; init; }

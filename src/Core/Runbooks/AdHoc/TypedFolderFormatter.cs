@@ -14,6 +14,6 @@ internal static class TypedFolderFormatter
         if (!folder.Omitted.IsEmpty)
             yield return new("not sent", string.Join('\n', folder.Omitted));
         if (folder.Size > InputFile.MaxBytes)
-            yield return new("scripts", $"not checked, because the folder is larger than {InputFile.MaxBytes >> 20} MiB");
+            yield return new("scripts", $"not shown, because the folder is larger than {InputFile.MaxBytes >> 20} MiB");
     }
 }

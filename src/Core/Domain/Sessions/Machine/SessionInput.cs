@@ -5,6 +5,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Subjects;
@@ -75,6 +76,9 @@ internal readonly record struct DecisionContext(
 
     /// <summary>The tenant's current hosts and clusters. If null, every step keeps the ones in its plan.</summary>
     public TargetInventory? Inventory { get; init; }
+
+    /// <summary>The folders of the plan's steps, by digest.</summary>
+    public IReadOnlyDictionary<string, FolderIndex>? Folders { get; init; }
 
     /// <summary>The ticket's current change record and related facts, or null if they were not looked up for this decision.</summary>
     public ChangeLookup? ChangeLookup { get; init; }

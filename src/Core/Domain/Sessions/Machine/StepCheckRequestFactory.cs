@@ -20,6 +20,7 @@ internal static class StepCheckRequestFactory
         Plan = session.Plan,
         Progress = new SessionProgress(session),
         Policy = policy,
+        Folders = context.Folders,
         Inventory = context.Inventory,
         BuildChange = () => BuildChange(session, context),
         PlannedAt = session.CreatedAt,
