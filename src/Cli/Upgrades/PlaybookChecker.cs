@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Runbooks;
-using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 using Cavra.Actors.Sessions;
@@ -9,21 +8,12 @@ using RunbookVersion = Cavra.Actors.Client.Models.RunbookVersion;
 
 namespace Cavra.Actors.Cli.Upgrades;
 
-/// <summary>
-/// Finds the playbooks that this release treats differently. No server lets a client download a stored folder, so this reads a copy below
-/// the current directory, and only one that has the stored folder's digest.
-/// </summary>
-internal sealed partial class PlaybookChecker(string currentDirectory)
+/// <summary>Finds the playbooks that this release treats differently.</summary>
+internal sealed partial class PlaybookChecker(FolderCopyFinder copies)
 {
-    private const int MaxDirectories = 5000;
-    private const int MaxCandidates = 50;
     private const string Advice = "set 'rollout: {at_once: 100%}' without a canary.";
 
-    private static readonly EnumerationOptions Search = new() { AttributesToSkip = FileAttributes.ReparsePoint | FileAttributes.Hidden };
-
     private readonly Dictionary<string, Dictionary<string, string>?> _copies = new(StringComparer.Ordinal);
-
-    private List<string> Directories => field ??= ListDirectories();
 
     /// <param name="stored">The runbook version as the server returns it. An upgraded server adds the playbooks' run_once tasks as warnings.</param>
     internal IEnumerable<UpgradeFinding> Check(PlannedStep step, RunbookVersion stored)
@@ -58,44 +48,12 @@ internal sealed partial class PlaybookChecker(string currentDirectory)
             ? $"{file.Key}:{file.Value.AsSpan(0, match.Index).Count('\n') + 1}" : null)
         .FirstOrDefault(place => place is not null);
 
-    private static Dictionary<string, string>? ReadIfSame(string directory, InputFile archive)
-    {
-        try
-        {
-            using var packed = FolderArchive.Create(directory, Path.GetTempPath(), archive.Size, InputFile.MaxBytes);
-            return packed.Sha256 == archive.Sha256 ? LocalPlaybookScanner.ReadYamlFiles(directory) : null;
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            // A directory that is larger than the stored folder, or unreadable, is not its copy.
-            return null;
-        }
-    }
-
     private Dictionary<string, string>? FindCopy(InputFile archive, ImmutableArray<string> arguments)
     {
         if (_copies.TryGetValue(archive.Sha256, out var files)) return files;
         var playbooks = arguments.Where(word => Path.GetExtension(word) is ".yml" or ".yaml").ToList();
-        return _copies[archive.Sha256] = Directories.Where(directory => playbooks.Exists(playbook => File.Exists(Path.Join(directory, playbook))))
-            .Take(MaxCandidates).Select(directory => ReadIfSame(directory, archive)).FirstOrDefault(copy => copy is not null);
-    }
-
-    private List<string> ListDirectories()
-    {
-        List<string> found = [currentDirectory];
-        for (var i = 0; i < found.Count && found.Count < MaxDirectories; i++)
-        {
-            try
-            {
-                found.AddRange(Directory.EnumerateDirectories(found[i], "*", Search).Take(MaxDirectories - found.Count));
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-            {
-                // The search continues with the other directories.
-            }
-        }
-
-        return found;
+        var copy = copies.Find(archive.Sha256, archive.Size, directory => playbooks.Exists(playbook => File.Exists(Path.Join(directory, playbook))));
+        return _copies[archive.Sha256] = copy is null ? null : LocalPlaybookScanner.ReadYamlFiles(copy);
     }
 
     [GeneratedRegex(@"^[^#\n]*(\bhostvars(\[ *[^i ]|\[ *item|[^\[])|\bansible_play_batch\b|\bgroup_by:|lookup\( *.(ansible\.builtin\.)?password\b)",

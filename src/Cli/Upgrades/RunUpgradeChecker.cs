@@ -15,7 +15,8 @@ namespace Cavra.Actors.Cli.Upgrades;
 
 /// <summary>Finds what this release does differently with the remaining steps of a waiting run.</summary>
 /// <param name="clusterFormat">The format level of the oldest server or worker.</param>
-internal sealed class RunUpgradeChecker(CavraClient client, UpgradePlanner planner, PlaybookChecker playbooks, long clusterFormat)
+internal sealed class RunUpgradeChecker(
+    CavraClient client, UpgradePlanner planner, PlaybookChecker playbooks, FolderScriptChecker scripts, long clusterFormat)
 {
     private const string Advice = "Cancel it and start a new run on the new release, unless it can finish before the upgrade.";
 
@@ -31,7 +32,8 @@ internal sealed class RunUpgradeChecker(CavraClient client, UpgradePlanner plann
             ? AdHocRunbookBuilder.BuildRunbook(ReadCommand(run.Inputs), out _, (int)clusterFormat)
             : RunbookLoader.LoadStored(stored.Runbook.ToJsonString()).Runbook;
         var inputs = isCommand ? ImmutableSortedDictionary<string, string>.Empty : PlannerInputConverter.ReadInputs(run.Inputs);
-        if (runbook is null || planner.PlanRun(runbook, run, inputs).Plan is not { } plan)
+        var folders = runbook is null ? null : await scripts.FindFoldersAsync(runbook, run, cancellationToken);
+        if (runbook is null || planner.PlanRun(runbook, run, inputs, folders).Plan is not { } plan)
             return [UpgradeFinding.CreateUnchecked($"the run cannot be planned again from what the server has recorded. {Advice}")];
         var remaining = PlanComparer.PairSteps(run, plan).Where(pair => pair.Old.State != StepStateValues.Succeeded).ToList();
         if (PlanComparer.FindStricterStep(run, remaining, plan) is { } stricter)

@@ -18,7 +18,8 @@ namespace Cavra.Actors.Cli.Upgrades;
 /// <summary>Finds what this release does differently with a stored runbook.</summary>
 /// <param name="isUpgraded">Whether the server already runs this release, so that only past runs show the earlier decisions.</param>
 internal sealed class RunbookUpgradeChecker(
-    CavraClient client, UpgradePlanner planner, PlaybookChecker playbooks, ILookup<string, Schedule> schedules, bool isUpgraded)
+    CavraClient client, UpgradePlanner planner, PlaybookChecker playbooks, FolderScriptChecker scripts, ILookup<string, Schedule> schedules,
+    bool isUpgraded)
 {
     internal async Task<List<UpgradeFinding>> CheckAsync(string id, CancellationToken cancellationToken)
     {
@@ -39,8 +40,10 @@ internal sealed class RunbookUpgradeChecker(
             found.AddRange(findings.Distinct().Select(finding => (finding, profile.ToWireName())));
         }
 
+        var sameRun = lastRun.RunbookDigest == stored.Digest ? lastRun : SessionView.Empty;
         return
         [
+            .. isUpgraded ? FolderScriptChecker.ToFindings(stored.ScriptWarnings) : await scripts.CheckAsync(runbook, sameRun, cancellationToken),
             .. await new InheritedRequirementFinder(client, planner.Policy).FindAsync(runbook, (int)stored.Version, cancellationToken),
             .. found.GroupBy(f => f.Finding, f => f.Profile).Select(g => g.Key with { Detail = $"[{string.Join(", ", g)}] {g.Key.Detail}" }),
             .. isUpgraded ? CompareWithLastRun(runbook, stored, lastRun) : schedules[id].SelectMany(schedule => CheckSchedule(runbook, schedule)),

@@ -68,12 +68,14 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
         var planner = await UpgradePlanner.LoadAsync(call.Client, policy, serverFormat, context.Time.GetUtcNow(), call.CancellationToken);
         if (planner.SkipsRequirements && !isUpgraded)
             Add("policy", "active", UpgradeFinding.CreateUnchecked("its requirements read change records, so only stricter rules are reported."));
-        var playbooks = new PlaybookChecker(context.CurrentDirectory);
+        var copies = new FolderCopyFinder(context.CurrentDirectory);
+        var playbooks = new PlaybookChecker(copies);
+        var scripts = new FolderScriptChecker(call.Client, copies, policy);
         var schedules = (await ReadAsync(call.Client.Schedules.ListAsync(call.CancellationToken)))
             .ToLookup(schedule => schedule.RunbookId, StringComparer.Ordinal);
         var runbooks = await ReadAsync(call.Client.Runbooks.ListAsync(call.CancellationToken).Where(runbook => !runbook.Retired.Exists));
         await CheckEachAsync("runbook", runbooks.ConvertAll(runbook => runbook.RunbookId),
-            new RunbookUpgradeChecker(call.Client, planner, playbooks, schedules, isUpgraded).CheckAsync);
+            new RunbookUpgradeChecker(call.Client, planner, playbooks, scripts, schedules, isUpgraded).CheckAsync);
         _findings.AddRange(await new RootLoginChecker(call.Client, planner, active).CheckAsync(schedules.SelectMany(s => s), call.CancellationToken));
         if (!isUpgraded) _findings.AddRange(await new OAuthClientChecker(call.Client).CheckAsync(call.CancellationToken));
         var runs = new List<SessionView>();
@@ -84,7 +86,7 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
         }
 
         await CheckEachAsync("run", runs.Select(run => run.SessionId).Distinct().ToList(),
-            new RunUpgradeChecker(call.Client, planner, playbooks, cluster.Format).CheckAsync);
+            new RunUpgradeChecker(call.Client, planner, playbooks, scripts, cluster.Format).CheckAsync);
     }
 
     private async Task CheckEachAsync<TId>(string kind, List<TId> ids, Func<TId, CancellationToken, Task<List<UpgradeFinding>>> check)

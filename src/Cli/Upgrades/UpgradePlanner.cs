@@ -1,10 +1,12 @@
 using Cavra.Actors.Client;
+using Cavra.Actors.Clouds;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
@@ -47,13 +49,17 @@ internal sealed record UpgradePlanner
         var databases = serverFormat < FormatFeature.Databases
             ? []
             : await client.Databases.ListAsync(cancellationToken).Take(InventoryDatabase.MaxDatabasesPerTenant).ToListAsync(cancellationToken);
+        var clouds = serverFormat < FormatFeature.Clouds
+            ? []
+            : await client.Clouds.ListAsync(cancellationToken).Take(InventoryCloud.MaxCloudsPerTenant).ToListAsync(cancellationToken);
         var onCall = policy.HasRequirements ? (await client.OnCall.GetAsync(cancellationToken)).Items : [];
         return new()
         {
             Policy = policy,
             Inventory = TargetInventory.From(ByName(hosts.Select(PlannerInputConverter.Parse<InventoryHost>)))
                 .With(ByName(clusters.Select(PlannerInputConverter.Parse<KubernetesCluster>)))
-                .With(ByName(databases.Select(PlannerInputConverter.Parse<InventoryDatabase>))),
+                .With(ByName(databases.Select(PlannerInputConverter.Parse<InventoryDatabase>)))
+                .With(ByName(clouds.Select(PlannerInputConverter.Parse<InventoryCloud>))),
             OnCall = [.. onCall.Select(PlannerInputConverter.Parse<OnCallNow>)],
             Caller = new()
             {
@@ -89,6 +95,7 @@ internal sealed record UpgradePlanner
             RunbookDigest = preview.RunbookDigest,
             // The API does not tell, but only a runbook of that age can have an unsafe rollback that the server accepts.
             PredatesV1 = !preview.Problems.Any(problem => problem.Code == Wire.ApiError.PolicyDenied),
+            WasSavedAsWritten = !preview.Problems.Any(problem => problem.Code == Wire.ApiError.RollbackRequired),
             Origin = ToOrigin(preview.RunbookOrigin),
             FileSizes = ToFileSizes(preview.Steps.SelectMany(step => step.Files)),
         };
@@ -99,13 +106,15 @@ internal sealed record UpgradePlanner
     }
 
     /// <summary>Plans a stored run again. Requirements depend on who asked and when, and the run's approvals already include them.</summary>
-    internal CompiledPlan PlanRun(Runbook runbook, SessionView run, ImmutableSortedDictionary<string, string> inputs)
+    internal CompiledPlan PlanRun(
+        Runbook runbook, SessionView run, ImmutableSortedDictionary<string, string> inputs, IReadOnlyDictionary<string, FolderIndex>? folders = null)
     {
         var request = CreateRequest(runbook, run.EnvironmentProfile, inputs) with
         {
             Version = Math.Max(1, (int)run.RunbookVersion),
             RunbookDigest = run.RunbookDigest,
             PredatesV1 = true,
+            Folders = folders,
             Origin = ToOrigin(run.RunbookOrigin),
             FileSizes = ToFileSizes(run.Steps.SelectMany(step => step.Files)),
         };

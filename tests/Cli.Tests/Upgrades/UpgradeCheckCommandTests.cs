@@ -187,6 +187,50 @@ public sealed class UpgradeCheckCommandTests
         (await CheckAsync(cli)).ShouldBe(expected);
     }
 
+    [Theory]
+    [InlineData("appctl migrate", "copy", "")]
+    [InlineData("rm -r /srv/exports", "copy", "script_restricted")]
+    [InlineData("rm -r /srv/exports", "last run", "script_restricted")]
+    [InlineData("rm -r /srv/exports", "waiting run", "approval_changed")]
+    [InlineData("rm -r /srv/exports", "nowhere", "unchecked")]
+    [InlineData("rm -r /srv/exports", "upgraded server", "script_restricted")]
+    public async Task Check_FolderScript_IsReadFromWhereItIsKnown(string script, string source, string expected)
+    {
+        using var original = new CliTestHarness();
+        var folder = Path.GetDirectoryName(original.WriteFile("ops/job.sh", script))!;
+        using var archive = FolderArchive.Create(folder, original.Folder, InputFile.MaxBytes, InputFile.MaxBytes);
+        const string Step = "hosts: web-1, folder: ops, command: [sh, job.sh], rollback: {command: [touch, /srv/undone]}";
+        var stored = Store(Step, folder: new("ops", archive.Size, archive.Sha256));
+        await using var api = await StartAsync(
+            source == "upgraded server" ? """{"script_warnings":["In job.sh: two approvals."],""" + stored[1..] : stored,
+            source == "waiting run" ? null : FormatPreview("1 of approver"),
+            format: source == "upgraded server" ? FormatLevel.Newest : FormatLevel.Twelfth,
+            policy: """{"kept":"accepted","data":"preset: team"}""");
+        var run = FormatRun($$"""{"step_number":1,"name":"Work","approval_policy":"1 of approver","files":[{"sha256":"{{archive.Sha256}}"}]}""");
+        api.AddResponse("GET /api/v1/executions/7/events", $$"""{"events":[{"payload":{"scripts":[{"path":"job.sh","step_numbers":[1],"text":"{{script}}"}]} }]}""");
+        if (source == "waiting run")
+            AddWaitingRun(api, run);
+        if (source == "last run")
+            api.AddResponse("GET /api/v1/executions/7", run).AddResponse("GET /api/v1/executions?limit=1&state=completed&runbook_id=rb-a", $$"""{"items":[{{run}}]}""");
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("runbooks/ops/job.sh", source == "copy" ? script : "# another file");
+
+        (await CheckAsync(cli)).ShouldBe(expected);
+    }
+
+    [Theory]
+    [InlineData("poweron", "")]
+    [InlineData("delete", "approval_changed")]
+    public async Task Check_CloudStep_IsListedOnlyIfItsNameSavedAnApprover(string verb, string expected)
+    {
+        var stored = Store($"target: cloud/hetzner, command: [hcloud, server, {verb}, get-api], rollback: {{command: [hcloud, server, poweron, a]}}");
+        await using var api = await StartAsync(
+            stored, FormatPreview("1 of approver"), format: FormatLevel.Twelfth, policy: """{"kept":"accepted","data":"preset: team"}""");
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe(expected, cli.Out);
+    }
+
     private static async Task<string> CheckAsync(CliTestHarness cli)
     {
         (await cli.RunAsync("upgrade", "check", "-o", "json")).ShouldBe(0, cli.Error);
@@ -235,6 +279,7 @@ public sealed class UpgradeCheckCommandTests
             .AddResponse("GET /api/v1/hosts", $$"""{"items":[{{FormatHost("web-1")}},{{FormatHost("web-2")}}]}""")
             .AddResponse("GET /api/v1/databases", """{"items":[]}""")
             .AddResponse("GET /api/v1/kube-clusters", """{"items":[{"name":"main","environment":"prod","server":"https://192.0.2.1"}]}""")
+            .AddResponse("GET /api/v1/clouds", """{"items":[{"name":"hetzner","environment":"prod","programs":["hcloud"],"write_credential":"key"}]}""")
             .AddResponse("GET /api/v1/schedules", schedules)
             .AddResponse("GET /api/v1/executions", Empty)
             .AddResponse("GET /api/v1/policy/proposals", Empty)
