@@ -148,6 +148,17 @@ public sealed class FolderScriptPlanTests
         return compiled.Problems.Any(problem => problem.Code == Wire.ApiError.PolicyDenied) ? Denied : Compile(request).Gates[^1].Quorum;
     }
 
+    [Theory]
+    [InlineData("sudo cat /srv/licence", true)]
+    [InlineData("cd /srv/shop; grep RELAY .env", true)]
+    [InlineData("./note.sh; sudo systemctl restart app", false)]
+    public async Task Script_ThatPrintsPrivateData_MakesItsStepsOutputPrivate(string script, bool isPrivate)
+    {
+        var request = await CreateAsync($"command: [./main.sh], {Undo}", $"#!/bin/sh\n{script}\n");
+
+        PlanCompiler.Compile(request).Plan!.Steps[0].HasPrivateOutput.ShouldBe(isPrivate);
+    }
+
     private static async Task<CompileRequest> CreateAsync(string fields, string main, string target = "hosts: web-1, ")
     {
         using var archive = new MemoryStream();

@@ -25,6 +25,8 @@ public sealed class PrivateOutputPlanTests
     [InlineData("mysql shop -e 'update people set a = 1; select * from people'")]
     [InlineData("docker exec app cat /app/settings.py")]
     [InlineData("docker compose config")]
+    [InlineData("rg -N MAIL /srv/shop")]
+    [InlineData("touch /tmp/a; grep -rh MAIL /srv/shop")]
     public void Command_ThatCanPrintPrivateData_HasPrivateOutputUnderEveryPreset(string command) =>
         PlanUnderBothPresets(CreateStep(command)).ShouldAllBe(step => step.HasPrivateOutput);
 

@@ -26,6 +26,10 @@ public sealed class FolderIndex
     /// <summary>The approximate size in memory, in bytes.</summary>
     public long Size { get; }
 
+    /// <summary>Whether a script that policy cannot analyze, such as one in Python, mentions sudo or doas.</summary>
+    internal bool MayHideSudo => _scripts.Exists(
+        file => !file.IsShellScript && (file.Content.AsSpan().IndexOf("sudo"u8) >= 0 || file.Content.AsSpan().IndexOf("doas"u8) >= 0));
+
     /// <summary>Creates an index of scripts that are known by their path and text.</summary>
     public static FolderIndex FromScripts(IEnumerable<NamedValue> scripts) =>
         new([.. scripts.Select(script => new FolderFile(script.Name, Encoding.UTF8.GetBytes(script.Value), IsExecutable: true))]);

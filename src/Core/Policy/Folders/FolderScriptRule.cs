@@ -17,14 +17,19 @@ internal static class FolderScriptRule
     /// <summary>Lists the denials and two-approver rules that the commands in the folder's scripts match, each once.</summary>
     public static IEnumerable<(RuleEffect Effect, RuleHit Rule)> FindRestrictions(PolicyQuestion question, FolderIndex folder, PolicyData data)
     {
-        var context = $"{data.Revision} {question.Profile} {question.IsOnHosts} {question.Credentials.UsesKubeProxy} {question.Command.Shell}";
-        var key = string.Join('\0', [context, question.BecomeUser, question.WorkingDirectory, .. question.BecomePrograms, .. question.Command.Argv]);
-        var scripts = folder.GetOrWalk(key, () => new FolderScriptWalker(question, folder, data).Walk(question.AnalyzeCommand(data)));
         var hits =
-            from script in scripts
+            from script in ListScripts(question, folder, data)
             from hit in MatchScript(question, script, data)
             select (hit.Effect, Rule: hit.Rule with { Reason = $"In {FormatPath(script.Path)}: {hit.Rule.Reason}" });
         return hits.DistinctBy(hit => (hit.Effect, hit.Rule.Id));
+    }
+
+    /// <summary>Lists the shell scripts of the folder that the command may start.</summary>
+    public static List<CalledScript> ListScripts(PolicyQuestion question, FolderIndex folder, PolicyData data)
+    {
+        var context = $"{data.Revision} {question.Profile} {question.IsOnHosts} {question.Credentials.UsesKubeProxy} {question.Command.Shell}";
+        var key = string.Join('\0', [context, question.BecomeUser, question.WorkingDirectory, .. question.BecomePrograms, .. question.Command.Argv]);
+        return folder.GetOrWalk(key, () => new FolderScriptWalker(question, folder, data).Walk(question.AnalyzeCommand(data)));
     }
 
     /// <summary>Returns the facts with each call of a typed script replaced by its commands. Returns the same instance if there are none.</summary>

@@ -10,7 +10,11 @@ namespace Cavra.Actors.Policy.Folders;
 
 /// <summary>A shell script of a folder that a command may start, with what it runs.</summary>
 /// <param name="Hidden">The opaque parts that can hide a command. Starting or sourcing a file is not one, and neither is setting PATH.</param>
-internal sealed record CalledScript(string Path, CommandAnalysisResult Facts, IReadOnlyList<(string Kind, string Detail)> Hidden);
+internal sealed record CalledScript(string Path, CommandAnalysisResult Facts, IReadOnlyList<(string Kind, string Detail)> Hidden)
+{
+    /// <summary>The script as a command, with its user and directory. Null if it cannot be read.</summary>
+    public PolicyQuestion? Question { get; init; }
+}
 
 /// <summary>Follows a command into the scripts of its folder, and from there into the scripts that those start or source.</summary>
 internal sealed partial class FolderScriptWalker(PolicyQuestion question, FolderIndex folder, PolicyData data)
@@ -174,7 +178,7 @@ internal sealed partial class FolderScriptWalker(PolicyQuestion question, Folder
         var facts = script.AnalyzeCommand(data);
         var position = _scripts.Count;
         var hidden = Follow(facts, text, call.User, call.Shell!);
-        _scripts.Insert(position, new(file.Path, facts, hidden));
+        _scripts.Insert(position, new(file.Path, facts, hidden) { Question = script });
         if (file.IsCut)
             AddUnreadable(file, "the script is too long, or contains binary data");
     }

@@ -3,6 +3,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
@@ -31,15 +32,17 @@ public static class PrivacyPlanner
                 continue;
             if (step.Action is StepAction.Run && StepConnectorRegistry.GetForStep(step).SupportsScripts)
                 step = MarkValues(request, step, step.Terminal is null ? new(StringComparer.Ordinal) : carried);
-            var rules = ListRules(request, step);
-            step = step with { HasPrivateOutput = CanPrintPrivateData(step, rules) };
+            var folder = StepFolder.FindArchive(step) is { } archive ? request.Folders?.GetValueOrDefault(archive.Sha256) : null;
+            var rules = ListRules(request, step, folder);
+            var mayHideSudo = !step.AllHosts.IsEmpty && folder is { MayHideSudo: true };
+            step = step with { HasPrivateOutput = mayHideSudo || CanPrintPrivateData(step, rules) };
 
             // One step can dump data for a later one to compress and keep.
             var readsPrivateData = step.HasPrivateOutput || !source.Credentials.IsEmpty;
             if (step.Keep.IsDefaultOrEmpty)
                 hasUnkeptData |= readsPrivateData;
             else if (isProd)
-                step = step with { HasPrivateFiles = readsPrivateData || hasUnkeptData || rules[0].UsesPrivileges };
+                step = step with { HasPrivateFiles = readsPrivateData || hasUnkeptData || rules.Exists(rule => rule.UsesPrivileges) };
             steps[index] = (step, source);
         }
     }
@@ -74,13 +77,13 @@ public static class PrivacyPlanner
         return gate;
     }
 
-    /// <summary>The step's command comes first. A written rollback or preview prints into the same step.</summary>
-    private static List<PrivateOutputRule> ListRules(CompileRequest request, PlannedStep step)
+    /// <summary>A written rollback or preview prints into the same step.</summary>
+    private static List<PrivateOutputRule> ListRules(CompileRequest request, PlannedStep step, FolderIndex? folder)
     {
         var preview = step.Preview is { IsAuto: false } ? PolicyQuestion.ForPreview(step, request.Profile) : null;
         var rollback = step.Rollback is { Ask: null } ? PolicyQuestion.ForRollback(step, request.Profile) : null;
         PolicyQuestion?[] questions = [PolicyQuestion.ForStep(step, request.Profile), preview, rollback];
-        return [.. questions.OfType<PolicyQuestion>().Select(question => new PrivateOutputRule(question, request.Policy))];
+        return [.. questions.OfType<PolicyQuestion>().SelectMany(question => PrivateOutputRule.ForCommand(question, request.Policy, folder))];
     }
 
     private static bool CanPrintPrivateData(PlannedStep step, List<PrivateOutputRule> rules)
@@ -89,7 +92,11 @@ public static class PrivacyPlanner
             return true;
 
         // Any answer of a cloud can contain secrets, apart from those of the listed reads.
-        return TargetCommandRules.Find(step.Target) is not null ? !step.IsProvenReadOnly : rules.Exists(rule => rule.CanPrintPrivateData());
+        if (TargetCommandRules.Find(step.Target) is not null)
+            return !step.IsProvenReadOnly;
+
+        // A host checks only a proven read's searches for credential files.
+        return rules.Exists(rule => rule.CanPrintPrivateData() || (!step.IsProvenReadOnly && rule.SearchesFiles));
     }
 
     private static bool IsPrivilegedRead(PlannedStep step) => step.HasPrivateOutput

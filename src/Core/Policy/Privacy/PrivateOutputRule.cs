@@ -12,7 +12,7 @@ namespace Cavra.Actors.Policy.Privacy;
 /// Decides whether a command can print what not everyone may read. This protects against accidents only, because a requester can always
 /// publish what they have read.
 /// </summary>
-internal sealed class PrivateOutputRule(PolicyQuestion question, PolicyData data)
+internal sealed class PrivateOutputRule(PolicyQuestion question, PolicyData data, CommandAnalysisResult facts)
 {
     // These tell root nothing that they would not tell everyone.
     private static readonly FrozenSet<string> PublicPrograms = WordSet.FromText("""
@@ -35,10 +35,19 @@ internal sealed class PrivateOutputRule(PolicyQuestion question, PolicyData data
 
     private static readonly FrozenSet<string> UserSwitchers = WordSet.FromText("pkexec run0 runuser setpriv su");
 
-    private CommandAnalysisResult Facts => field ??= FolderScriptRule.Expand(question, question.AnalyzeCommand(data), data);
-
     /// <summary>Whether any part of the command runs as root, or as another user than the login's.</summary>
-    public bool UsesPrivileges => IsPrivileged(question, data) || Facts.Commands.Any(SwitchesUser);
+    public bool UsesPrivileges => IsPrivileged(question, data) || facts.Commands.Any(SwitchesUser);
+
+    /// <summary>Whether the command searches the files below a directory of a host, where it could meet a credential file.</summary>
+    public bool SearchesFiles => question.IsOnHosts && facts.Commands.Any(IsSearch);
+
+    /// <summary>Creates one rule for the command, and one for each script of its folder that it may start.</summary>
+    public static IEnumerable<PrivateOutputRule> ForCommand(PolicyQuestion question, PolicyData data, FolderIndex? folder)
+    {
+        yield return new(question, data, question.AnalyzeCommand(data));
+        foreach (var script in folder is null ? [] : FolderScriptRule.ListScripts(question, folder, data))
+            yield return new(script.Question ?? question, data, script.Facts);
+    }
 
     /// <summary>Returns whether the whole command is privileged. A root login is, unless the policy lets it read like any other.</summary>
     public static bool IsPrivileged(PolicyQuestion question, PolicyData data)
@@ -53,10 +62,14 @@ internal sealed class PrivateOutputRule(PolicyQuestion question, PolicyData data
         || (FileOperandCatalog.IsPrinter(command.Program) && !FileOperandCatalog.IsRecursive(command)
             && FileOperandCatalog.SplitArguments(command).Operands.Count == 0);
 
-    public bool CanPrintPrivateData() => PrintsWithPrivileges() || Facts.Commands.Any(EntersPrivateStore) || PrintsCredentials();
+    public bool CanPrintPrivateData() => PrintsWithPrivileges() || facts.Commands.Any(EntersPrivateStore) || PrintsCredentials();
 
     private static bool SwitchesUser(AnalyzedCommand command) =>
         command.BecomeUser is not null || command.Program is "sudo" or "doas" || UserSwitchers.Contains(command.Program);
+
+    private static bool IsSearch(AnalyzedCommand command) => command.Program == "git"
+        ? HasArgument(command, "grep")
+        : command.Program != "tar" && FileOperandCatalog.IsPrinter(command.Program) && FileOperandCatalog.IsRecursive(command);
 
     private static bool HasArgument(AnalyzedCommand command, params string[] texts) => command.Arguments.Any(word => texts.Contains(word.Text));
 
@@ -80,12 +93,12 @@ internal sealed class PrivateOutputRule(PolicyQuestion question, PolicyData data
     {
         if (!UsesPrivileges)
             return false;
-        if (Facts.Opaque.Count > 0)
+        if (facts.Opaque.Count > 0)
             return true;
         if (!IsPrivileged(question, data))
-            return Facts.Commands.Where(SwitchesUser).Any(command => !IsQuiet(command));
-        var paths = new ScriptPathResolver(question.Command, Facts, question.WorkingDirectory, question.IsOnHosts);
-        return !Facts.Commands.All(IsQuiet) || paths.ListRedirectedInputs().Any();
+            return facts.Commands.Where(SwitchesUser).Any(command => !IsQuiet(command));
+        var paths = new ScriptPathResolver(question.Command, facts, question.WorkingDirectory, question.IsOnHosts);
+        return !facts.Commands.All(IsQuiet) || paths.ListRedirectedInputs().Any();
     }
 
     private bool EntersPrivateStore(AnalyzedCommand command) => SensitiveReadRule.DatabaseClients.Contains(command.Program)
@@ -96,7 +109,7 @@ internal sealed class PrivateOutputRule(PolicyQuestion question, PolicyData data
     /// <summary>A sourced file prints nothing by itself, and its values are masked.</summary>
     private bool PrintsCredentials()
     {
-        var readers = Facts.Commands.Where(command => command.Program is not ("source" or ".") && (IsPublic(command) || !IsQuiet(command)));
-        return CredentialReadFinder.FindRead(question, new([.. readers], Facts.Opaque, Facts.Functions), data) is not null;
+        var readers = facts.Commands.Where(command => command.Program is not ("source" or ".") && (IsPublic(command) || !IsQuiet(command)));
+        return CredentialReadFinder.FindRead(question, new([.. readers], facts.Opaque, facts.Functions), data) is not null;
     }
 }
