@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Policy.Pages;
+using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
@@ -66,6 +67,8 @@ internal static class RunbookCheckCommand
         foreach (var warning in file.GetWarnings()) printer.PrintLine($"{file.Path}: warning: {warning}");
         if (!MarkdownCommandScanner.IsRunbook(text))
         {
+            // In a runbook, a secret is an error.
+            foreach (var secret in HardcodedSecretFinding.FindSecrets(text)) printer.PrintLine($"{file.Path}: warning: {secret}");
             printer.PrintLine(
                 $"{file.Path} is not a runbook. Use it with `{CliExecutable.Name} investigate TICKET --with {file.Path}`, or add `runbook:` "
                 + "to its front matter.");

@@ -68,14 +68,12 @@ internal sealed record RunbookFile(string Path, byte[] Bytes, bool IsJson)
     internal static IReadOnlyList<RunbookFile> SortByDependencies(IReadOnlyList<RunbookFile> files) =>
         RunbookDependencySorter.SortByDependencies(files, f => f.GetIdForUpload(), f => f.GetUsedRunbookIds());
 
-    /// <summary>Returns API-style warnings for secrets, inputs that request a secret, bash syntax, and assumptions about Markdown.</summary>
+    /// <summary>Returns API-style warnings for bash syntax, hidden failures and assumptions about Markdown.</summary>
     internal IEnumerable<string> GetWarnings()
     {
         var text = Encoding.UTF8.GetString(Bytes);
-        return HardcodedSecretFinding.FindSecrets(text).Select(s => s.ToString())
-            .Concat(RunbookLoader.FindSecretLikeInputs(text, Format).Concat(RunbookLoader.FindBashSyntax(text, Format))
-                .Concat(RunbookLoader.FindHiddenFailures(text, Format))
-                .Select(i => string.Create(CultureInfo.InvariantCulture, $"line {i.Line}, column {i.Column}: {i.Path}: {i.Message}")))
+        return RunbookLoader.FindBashSyntax(text, Format).Concat(RunbookLoader.FindHiddenFailures(text, Format))
+            .Select(i => string.Create(CultureInfo.InvariantCulture, $"line {i.Line}, column {i.Column}: {i.Path}: {i.Message}"))
             .Concat(MarkdownPlanReviewer.FindWarnings(text, maxListed: 200).Select(w =>
                 string.Create(CultureInfo.InvariantCulture, $"line {w.Line}, column {w.Column}: {w.Message}")));
     }
@@ -89,8 +87,14 @@ internal sealed record RunbookFile(string Path, byte[] Bytes, bool IsJson)
         .Select(p => $"{Path}:{p.Line}:{p.Column}: {p.Message}");
 
     /// <summary>Parses and validates the runbook with the same loader as the server.</summary>
-    internal RunbookLoadResult LoadRunbook(IUsedRunbookResolver resolver) =>
-        RunbookLoader.Load(Encoding.UTF8.GetString(Bytes), Format, resolver, DefaultId);
+    internal RunbookLoadResult LoadRunbook(IUsedRunbookResolver resolver)
+    {
+        var text = Encoding.UTF8.GetString(Bytes);
+        var loaded = RunbookLoader.Load(text, Format, resolver, DefaultId);
+        var secrets = HardcodedSecretFinding.FindSecrets(text)
+            .Select(s => new Actors.Runbooks.RunbookProblem(s.Line, s.Column, "", s.Message)).ToList();
+        return secrets.Count == 0 ? loaded : new(null, [.. loaded.Problems, .. secrets]);
+    }
 
     /// <summary>Validates the runbook on the server.</summary>
     internal Task<RunbookValidation> ValidateAsync(CavraClient client, CancellationToken cancellationToken) =>

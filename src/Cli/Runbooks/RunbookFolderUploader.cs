@@ -1,7 +1,10 @@
 using System.Net.Http.Headers;
 using Cavra.Actors.Client;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Policy.SensitiveReads;
+using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using FolderArchiveRequest = Cavra.Actors.Client.Models.FolderArchiveRequest;
 
 namespace Cavra.Actors.Cli.Runbooks;
@@ -20,6 +23,7 @@ internal static class RunbookFolderUploader
         foreach (var path in file.GetFolderPaths())
         {
             using var archive = await PackFolderAsync(file, path, requirements, cancellationToken);
+            await RefuseSecretsAsync(path, archive, cancellationToken);
             await UploadArchiveAsync(client, archive, cancellationToken);
             folders.Add($"{path}:{archive.Sha256}");
         }
@@ -40,6 +44,15 @@ internal static class RunbookFolderUploader
         }
 
         if (isSplit && missing.Count > 0) await JoinPartsAsync(client, archive, cancellationToken);
+    }
+
+    /// <summary>The server refuses such a folder too, but only after it has stored the upload.</summary>
+    private static async Task RefuseSecretsAsync(string path, FolderArchive archive, CancellationToken cancellationToken)
+    {
+        var scanner = new FolderSecretScanner(new CredentialFileDetector([]).IsCredentialFile);
+        if (await scanner.FindSecretsAsync(archive.Rewind(), cancellationToken) is not [_, ..] secrets) return;
+        var lines = string.Concat(secrets.Select(secret => "\n  " + secret.Format(path)));
+        throw new CliFailureException($"{ApiError.ValidationFailed}: folder {path} was not sent:{lines}") { Code = ApiError.ValidationFailed };
     }
 
     /// <summary>Asks the server to save the archive, and returns the digests of the parts that it still needs.</summary>

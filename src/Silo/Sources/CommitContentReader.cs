@@ -3,6 +3,7 @@ using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Galaxy;
+using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Loading;
@@ -21,9 +22,6 @@ internal sealed class CommitContentReader(
     private const int MaxSkippedFilesReported = 20;
     private const long MaxTotalRunbookBytes = 16 << 20;
     private const long MaxTotalArchiveBytes = 1 << 30;
-
-    // Larger files are assumed to be data and are not scanned for secrets.
-    private const long MaxSecretScanBytes = 1 << 20;
 
     private readonly List<RepositoryRunbook> _runbooks = [];
     private readonly HashSet<string> _runbookRealPaths = new(StringComparer.Ordinal);
@@ -182,13 +180,7 @@ internal sealed class CommitContentReader(
     private async Task<string> PackFolderAsync(string folder, IReadOnlyList<string> playbookDirectories, CancellationToken cancellationToken)
     {
         if (Directory.Exists(exportDirectory)) Directory.Delete(exportDirectory, recursive: true);
-        foreach (var name in await new StepFolderExporter(tree, folder, exportDirectory).ExportAsync(cancellationToken))
-        {
-            var file = new FileInfo(Path.Combine(exportDirectory, name));
-            if (file.Length <= MaxSecretScanBytes && !name.Split('/').Any(segment => segment.StartsWith('.')))
-                ScanFileForSecrets(RepositoryPath.Join(folder, name), await File.ReadAllBytesAsync(file.FullName, cancellationToken));
-        }
-
+        await new StepFolderExporter(tree, folder, exportDirectory).ExportAsync(cancellationToken);
         var scratch = Path.GetDirectoryName(exportDirectory)!;
         using var installed = InstalledRequirements.FindFiles(exportDirectory, playbookDirectories) is [_, ..] files
             ? await InstalledRequirements.InstallAsync(exportDirectory, files, scratch, galaxy, cancellationToken)
@@ -198,6 +190,9 @@ internal sealed class CommitContentReader(
         var archive = FolderArchive.Create(exportDirectory, scratch, InputFile.MaxFolderBytes, InputFile.MaxBytes, installed?.OutputDirectory);
         _archives.Add(archive);
         _totalArchiveBytes += archive.Size;
+        var scanner = new FolderSecretScanner(new CredentialFileDetector([]).IsCredentialFile);
+        foreach (var secret in await scanner.FindSecretsAsync(archive.Rewind(), cancellationToken))
+            _problems.Add(new(RepositoryPath.Join(folder, secret.Path), secret.Line, secret.Column, secret.Message));
         return archive.Sha256;
     }
 

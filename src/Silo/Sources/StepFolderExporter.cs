@@ -15,16 +15,15 @@ internal sealed class StepFolderExporter(CommitWorkTree tree, string folder, str
     private readonly HashSet<string> _openDirectories = new(StringComparer.Ordinal);
     private int _entryCount;
 
-    /// <summary>Creates the copy and returns the paths of its files, relative to the folder.</summary>
+    /// <summary>Creates the copy.</summary>
     /// <exception cref="IOException">The folder is incomplete or too large. The message is suitable for users.</exception>
-    public async Task<List<string>> ExportAsync(CancellationToken cancellationToken)
+    public async Task ExportAsync(CancellationToken cancellationToken)
     {
         await AddDirectoryAsync("", folder, cancellationToken);
         var oversized = await tree.DownloadLfsFilesAsync(_files.Select(f => f.RealPath), InputFile.MaxFolderBytes, cancellationToken);
         if (oversized.Count > 0 || _files.Sum(f => new FileInfo(tree.GetFullPath(f.RealPath)).Length) > InputFile.MaxFolderBytes)
             throw new IOException($"{folder} is larger than {InputFile.MaxFolderBytes >> 20} MiB. Specify a smaller directory.");
         foreach (var (name, realPath) in _files) File.Copy(tree.GetFullPath(realPath), Path.Combine(destination, name));
-        return [.. _files.Select(f => f.Name)];
     }
 
     private async Task AddDirectoryAsync(string name, string realPath, CancellationToken cancellationToken)

@@ -77,7 +77,7 @@ public sealed class LargePlanTests(ApiFixture fixture)
             host_keys = new[] { "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPkU0MJMOgCg4N5TgpJguJ7ZQe9GMtAymc/2Se4eU/kc" },
         })));
         var steps = Enumerable.Range(1, StepsPerHost)
-            .Select(n => $"      - {{name: 'Prüfen \"{n}\" password=hunter2', command: [df, /srv/{new string('a', 800)}]}}\n");
+            .Select(n => $"      - {{name: 'Prüfen \"{n}\" password=hunter2', command: [df, /srv/{new string('a', 800)}]}} # gitleaks:allow\n");
         await tenant.SaveRunbookAsync("rb-large", "  - name: Update\n    hosts: all\n    rollout: {at_once: 1}\n    steps:\n" + string.Concat(steps));
         return tenant;
 

@@ -16,7 +16,7 @@ public sealed class McpToolsTests(ApiFixture fixture)
     public async Task ReadAndPreviewRunbook_ContainsSecret_MasksIt()
     {
         var tenant = fixture.CreateTenant();
-        var runbook = await tenant.SaveRunbookAsync("rb-leaks", "  - {name: S, command: [/usr/bin/curl, -u, 'admin:TraceSecret2', http://127.0.0.1/]}\n");
+        var runbook = await tenant.SaveRunbookAsync("rb-leaks", "  - {name: S, command: [/usr/bin/curl, -u, 'admin:TraceSecret2', http://127.0.0.1/]} # gitleaks:allow\n");
         var account = await tenant.CreateAccountClientAsync("triage", "agent");
         await using var agent = await ConnectMcpClientAsync(account.Token);
 

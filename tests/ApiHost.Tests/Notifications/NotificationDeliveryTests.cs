@@ -82,7 +82,7 @@ public sealed partial class NotificationDeliveryTests(NotificationServerFixture 
         var tenant = CreateTenant();
         await tenant.SaveRunbookAsync(
             "rb-shown",
-            "  - name: Gated\n    command: [\"/bin/echo\", \"two words\", \"--password\", \"MysqlSecret2\", \"ansible_password=MysqlSecret3\"]\n    critical: true\n    rollback: {command: [\"/bin/true\"], conditions: [failure]}\n"
+            "  - name: Gated\n    command: [\"/bin/echo\", \"two words\", \"--password\", \"MysqlSecret2\", \"ansible_password=MysqlSecret3\"] # gitleaks:allow\n    critical: true\n    rollback: {command: [\"/bin/true\"], conditions: [failure]}\n"
         );
         await using var worker = await tenant.ConnectWorkerAsync();
         var id = await tenant.StartSessionAsync("rb-shown", profile: "staging-standard");

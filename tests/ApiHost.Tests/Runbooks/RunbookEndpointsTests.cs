@@ -1,3 +1,4 @@
+using System.Formats.Tar;
 using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Runbooks;
@@ -154,22 +155,37 @@ public sealed class RunbookEndpointsTests(ApiFixture fixture)
         (await tenant.Viewer.GetAsync(RunbookPath)).ShouldBeProblem(404, "runbook_not_found");
     }
 
-    /// <summary>
-    /// Secrets that a runbook repository would reject are reported, with their location, to users who edit or save a runbook.
-    /// </summary>
     [Fact]
-    public async Task ValidateRunbook_InlineSecretOrSecretInput_WarnsWithLocation()
+    public async Task PutRunbook_LiteralPassword_IsRefusedUnlessAllowed()
     {
-        const string Text =
-            "runbook_id: rb-leaks\ntitle: T\ninputs:\n  - {name: db_password, required: true}\nsteps:\n  - {name: S, command: [mysql, -uroot, -phunter2]}\n";
+        const string Text = "runbook_id: rb-one\nsteps:\n  - {name: S, command: [mysql, -uroot, -phunter2]}";
         var tenant = fixture.CreateTenant();
 
-        var response = await tenant.Viewer.PostRawAsync("/api/v1/runbooks/validate", Text, "application/yaml");
+        var validated = await tenant.Viewer.PostRawAsync("/api/v1/runbooks/validate", Text, "application/yaml");
+        var saved = await tenant.Admin.PutAsync(RunbookPath, Text, "application/yaml");
 
-        response["valid"].GetBoolean().ShouldBeTrue(response.Text);
-        response["remarks"].EnumerateArray().Select(r => (r.GetProperty("line").GetInt32(), r.GetProperty("column").GetInt32()))
-            .ShouldBe([(6, 42), (4, 5)]);
-        response["warnings"].EnumerateArray().Select(w => w.GetString()!).ShouldContain(w => w.StartsWith("line 4, column 5: inputs[0]: 'db_password'", StringComparison.Ordinal));
+        validated["valid"].GetBoolean().ShouldBeFalse(validated.Text);
+        saved.ShouldBeProblem(422, "validation_failed");
+        saved.Text.ShouldNotContain("hunter2");
+        saved["problems"].EnumerateArray().Select(p => (p.GetProperty("line").GetInt32(), p.GetProperty("column").GetInt32())).ShouldBe([(3, 42)]);
+        (await tenant.Admin.PutAsync(RunbookPath, Text + " # gitleaks:allow", "application/yaml")).Status.ShouldBe(201);
+    }
+
+    [Fact]
+    public async Task PutRunbook_FolderWithCredentialFile_IsRefused()
+    {
+        var admin = fixture.CreateTenant().Admin;
+        using var archive = new MemoryStream();
+        using var content = new MemoryStream("MAIL_LOGIN=plainword"u8.ToArray());
+        await using (var writer = new TarWriter(archive, leaveOpen: true))
+            await writer.WriteEntryAsync(new GnuTarEntry(TarEntryType.RegularFile, ".env") { DataStream = content });
+        using var body = new ByteArrayContent(archive.ToArray()) { Headers = { ContentType = new("application/octet-stream") } };
+        var digest = (await admin.SendAsync(HttpMethod.Post, "/api/v1/input-files?name=folder.tar", body))["sha256"];
+
+        var saved = await admin.PutAsync($"{RunbookPath}?folder=ops:{digest}", "steps: [{folder: ops, command: [ls]}]", "application/yaml");
+
+        saved.ShouldBeProblem(422, "validation_failed");
+        saved.Text.ShouldContain("ops/.env");
     }
 
     [Fact]

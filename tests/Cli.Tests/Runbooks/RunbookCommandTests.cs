@@ -292,15 +292,28 @@ public sealed class RunbookCommandTests
     }
 
     [Fact]
-    public async Task RunbookValidate_Offline_WarnsOfInlineSecretsAndSecretInputs()
+    public async Task RunbookValidate_Offline_RefusesInlineSecrets()
     {
         using var cli = new CliTestHarness();
         cli.WriteFile("x.yaml", "runbook_id: rb-x\ntitle: T\ninputs: [{name: password}]\nsteps:\n- {name: S, command: [curl, -u, 'admin:hunter2', x]}\n");
 
-        (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(0, cli.Out + cli.Error);
+        (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(1, cli.Out + cli.Error);
 
-        cli.Out.ShouldMention("x.yaml: warning: line 5, column 40 ... token");
-        cli.Out.ShouldMention("x.yaml: warning: line 3, column 10: inputs[0]: 'password' ... can see");
+        cli.Out.ShouldMention("x.yaml:5:40 ... token");
+    }
+
+    [Fact]
+    public async Task RunbookApply_FolderWithCredentialFile_UploadsNothing()
+    {
+        await using var api = await StandInApi.StartAsync();
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("x.yaml", "runbook_id: rb-x\nsteps: [{folder: ops, command: [ls]}]\n");
+        Directory.CreateDirectory(Path.Combine(cli.Folder, "ops"));
+        cli.WriteFile("ops/.env", "MAIL_LOGIN=plainword\n");
+
+        (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(1, cli.Out + cli.Error);
+
+        (cli.Out + cli.Error).ShouldMention("not sent ... ops/.env ... gitleaks:allow");
     }
 
     [Fact]

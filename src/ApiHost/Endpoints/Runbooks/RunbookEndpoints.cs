@@ -9,7 +9,6 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
@@ -29,6 +28,8 @@ internal sealed class RunbookEndpoints(
     private const string MarkdownMediaType = "text/markdown";
     private const string ExampleBody = "runbook_id: rb-example\ntitle: Say hello\nsteps:\n  - name: Hello\n    command: [\"/bin/echo\", \"hello\"]\n";
     private static readonly ImmutableArray<string> RunbookMediaTypes = ["application/yaml", "application/json", MarkdownMediaType];
+
+    private readonly RunbookSecretScanner _secretScanner = new(files);
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -194,7 +195,8 @@ internal sealed class RunbookEndpoints(
         // During an upgrade, the catalog can be on a server that ignores the condition.
         if (command.IsCreateOnly && await GetCatalogGrain(context).GetRunbookAsync(command.RunbookId, null) is not null)
             return command.CreateExistsRefusal();
-        var reply = await GetCatalogGrain(context).SaveRunbookAsync(command);
+        var secrets = await _secretScanner.FindAsync(command.Actor.Tenant, text, command.Folders, context.RequestAborted);
+        var reply = secrets.IsEmpty ? await GetCatalogGrain(context).SaveRunbookAsync(command) : new(null, false, false, secrets, null);
         if (reply.Problems.Length > 0)
         {
             await ProblemResponseWriter.WriteAsync(context, CreateValidationRefusal(reply.Problems), reply.Problems);
@@ -227,11 +229,9 @@ internal sealed class RunbookEndpoints(
         return new() { Body = saved, Status = reply.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK };
     }
 
-    /// <summary>Returns warnings about secrets, bash syntax and assumptions about Markdown. They do not make the runbook invalid.</summary>
+    /// <summary>Returns warnings about bash syntax and assumptions about Markdown. They do not make the runbook invalid.</summary>
     private static ImmutableArray<RunbookProblem> FindWarnings(string text, string mediaType) =>
     [
-        .. HardcodedSecretFinding.FindSecrets(text).Take(FileProblem.MaxPerCommit).Select(s => new RunbookProblem(s.Line, s.Column, "", s.Message)),
-        .. RunbookLoader.FindSecretLikeInputs(text, RunbookLoader.GetFormatForContentType(mediaType)),
         .. RunbookLoader.FindBashSyntax(text, RunbookLoader.GetFormatForContentType(mediaType)),
         .. RunbookLoader.FindHiddenFailures(text, RunbookLoader.GetFormatForContentType(mediaType)),
         .. MarkdownPlanReviewer.FindWarnings(text),
@@ -244,6 +244,7 @@ internal sealed class RunbookEndpoints(
         var mediaType = GetNormalizedMediaType(context);
         var checkResult = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.AnalyzeRunbookAsync(text, mediaType));
         var (problems, requirements) = checkResult;
+        problems = problems.AddRange(RunbookSecretScanner.FindInText(text));
         if (string.IsNullOrEmpty(context.Request.Query["id"])
             && RunbookLoader.FindMissingId(text, RunbookLoader.GetFormatForContentType(mediaType)) is { } missingId)
             problems = problems.Insert(0, missingId);

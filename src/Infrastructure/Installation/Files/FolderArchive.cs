@@ -51,6 +51,13 @@ public sealed class FolderArchive : IDisposable
         }
     }
 
+    /// <summary>Returns the archive's own stream at its start. Do not dispose it.</summary>
+    public Stream Rewind()
+    {
+        _file.Position = 0;
+        return _file;
+    }
+
     public async Task<byte[]> ReadPartAsync(ArchivePart part, CancellationToken cancellationToken)
     {
         var content = new byte[part.Length];
