@@ -88,7 +88,7 @@ public static class CavraSiloExtensions
         services.AddSingleton(storage);
         services.AddHostedService(s => s.GetRequiredService<SiloStorage>());
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Values);
-        services.AddSingleton<ShellStateProtector>();
+        services.AddSingleton<ShellStateProtector>().AddSingleton<SecretInputProtector>();
         services.AddSingleton<ServerListeningSignal>().AddSingleton<PlannerNotifier>();
         services.AddHostedSingleton<IRegistryDirectory<AcceptedPolicy>, AcceptedPolicyDirectory>();
         services.AddHostedSingleton<IClusterFormat, ClusterFormatMonitor>().AddHostedSingleton<IServerRoster, ServerRoster>();

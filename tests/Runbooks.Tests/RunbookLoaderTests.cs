@@ -6,20 +6,6 @@ namespace Cavra.Actors.Runbooks.Tests;
 
 public sealed class RunbookLoaderTests
 {
-    [Theory]
-    [InlineData("password", true)]
-    [InlineData("db_password", true)]
-    [InlineData("apiToken", true)]
-    [InlineData("API-KEY", true)]
-    [InlineData("pass", true)]
-    [InlineData("password_file", false)]
-    [InlineData("bypass", false)]
-    [InlineData("key", false)]
-    [InlineData("secret_name", false)]
-    public void FindSecretLikeInputs_SecretLikeName_ReturnsLocation(string name, bool isSecret) =>
-        RunbookLoader.FindSecretLikeInputs($"runbook_id: x\ninputs:\n- name: host\n- name: {name}\n").Select(p => (p.Line, p.Column, p.Path))
-            .ShouldBe(isSecret ? [(4, 3, "inputs[1]")] : []);
-
     [Fact]
     public void Load_ContractSample_PopulatesEveryField()
     {

@@ -60,7 +60,7 @@ public sealed class GrantRequestService(
         var plan = new GrantRequestPlanner(planned.Items).CreatePlan(terms);
         var approvers = await access.FilterApproversAsync(actor.Tenant, subjects.GetSubjects(actor.Tenant), plan);
         var reply = PlanApproverResolver.BuildPlanReply(new(plan, []), actor.Person, approvers.RemoveAll(person => person.Name == terms.Owner));
-        return await quorums.ApplyAsync(actor, reply);
+        return await quorums.ApplyAsync(actor, reply with { SecretInputs = planned.Items[0].Reply.SecretInputs });
     }
 
     private Refusal? CheckRequest(GrantRequest request)

@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Schedules;
@@ -30,13 +31,13 @@ public sealed record PlannedVariants(ImmutableArray<(GivenInputs Inputs, PlanRep
 /// <summary>Plans each run that a standing approval would cover, as its holder would start it.</summary>
 public sealed class GrantVariantPlanner(
     IGrainFactory grains, IClusterFormat format, PolicyDataProvider policy, ServiceAccountAuthorizer accounts,
-    IRegistryDirectory<InventoryHost> hosts)
+    IRegistryDirectory<InventoryHost> hosts, SecretInputProtector secretInputs)
 {
     public async Task<PlannedVariants> PlanAsync(GrantRequest request, GrantHolder holder)
     {
         var (run, refusal) = CreateRunRequest(request, holder);
         if (run is null) return new([], refusal);
-        run = run with { IsForFutureRuns = true };
+        run = run with { IsForFutureRuns = true, SecretOwner = run.SecretOwner ?? SecretInputProtector.GrantOwner };
         if (holder.Schedule is null) run = run with { TicketId = request.Run.TicketId, IsTicketGenerated = request.Run.IsTicketGenerated };
         if (await FindDenialAsync(request, run) is { } denial) return new([], denial);
         var document = await grains.GetGrain<IRunbookCatalog>(run.Actor.Tenant.Value).GetRunbookAsync(run.RunbookId!, null);
@@ -61,7 +62,7 @@ public sealed class GrantVariantPlanner(
             if ((await FindDenialAsync(request, variant) ?? FindRefusal(variant, reply)) is { } problem) return new([], problem);
             if (reply.Plan!.RunbookDigest != document.Digest)
                 return new([], Refusal.Create(ApiError.VersionConflict, "The runbook has just changed. Try again."));
-            variants.Add((inputs, reply));
+            variants.Add((new(await secretInputs.SealInputsAsync(variant)), reply));
         }
 
         var open = variants[0].Inputs.Json.Where(input => OpenSqlInputs.IsPlaceholder(input.Value)).Select(input => input.Key);

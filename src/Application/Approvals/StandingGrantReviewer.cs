@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
@@ -105,6 +106,7 @@ public sealed class StandingGrantReviewer(
             ValidationMode = holder.Schedule?.ValidationMode,
             IsForFutureRuns = runs.Bounds is { OpenInputs.IsDefault: false },
             OnlyReads = holder.Schedule is { OnlyReads: true },
+            SecretOwner = holder is { Schedule: null, Hook: null } ? SecretInputProtector.GrantOwner : holder.Actor.Subject,
         };
         // With bounds, targets end no grant, so one plan shows every change.
         foreach (var variant in runs.Variants.Take(runs.Bounds is null ? maxVariants : 1))

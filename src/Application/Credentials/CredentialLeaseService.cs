@@ -176,25 +176,18 @@ public sealed partial class CredentialLeaseService(
         var rows = ImmutableArray.CreateBuilder<CredentialLease>(permit.Uses.Length);
         foreach (var use in permit.Uses)
         {
-            // Read the credential again: it may have been removed or moved to another environment since the plan was created.
-            var stored = await store.FindByIdAsync(permit.Tenant, use.Id, CancellationToken.None);
-            if (stored.Count == 0) return ([], Refusal.Create(ApiError.UnknownCredential, $"credential {use.Id} no longer exists"));
-            if (stored.FirstOrDefault(v => v.Scope == permit.Environment) is not { } credential)
-            {
-                var environment = WireNames<TargetEnvironment>.GetName(permit.Environment);
-                return ([], Refusal.Create(ApiError.CredentialScope, $"credential {use.Id} no longer has a value for {environment}"));
-            }
-
+            var (source, version, refusal) = await FindSourceAsync(permit, use);
+            if (refusal is not null) return ([], refusal);
             var ttl = Math.Clamp(use.TtlSeconds, 1, MaxLeaseSeconds);
-            var isLocal = credential.Source == CredentialSource.Local;
+            var isLocal = source == CredentialSource.Local;
             rows.Add(new CredentialLease
             {
                 LeaseId = CredentialLease.CreateLeaseId(attempt.AssignmentId, attempt.StepNumber, attempt.Attempt, attempt.IsRollback, use.Id)
                     + suffix,
                 Tenant = permit.Tenant,
                 CredentialId = use.Id,
-                CredentialVersion = credential.Version,
-                Source = credential.Source,
+                CredentialVersion = version,
+                Source = source,
                 SessionId = attempt.SessionId,
                 StepNumber = attempt.StepNumber,
                 Attempt = attempt.Attempt,
@@ -212,6 +205,19 @@ public sealed partial class CredentialLeaseService(
         return (rows.DrainToImmutable(), null);
     }
 
+    private async Task<(CredentialSource Source, long Version, Refusal? Refusal)> FindSourceAsync(CredentialPermit permit, CredentialUse use)
+    {
+        // A secret input is stored in its plan, and never changes.
+        if (use.SealedValue is not null) return (CredentialSource.Local, 1, null);
+
+        // Read the credential again: it may have been removed or moved to another environment since the plan was created.
+        var stored = await store.FindByIdAsync(permit.Tenant, use.Id, CancellationToken.None);
+        if (stored.Count == 0) return (default, 0, Refusal.Create(ApiError.UnknownCredential, $"credential {use.Id} no longer exists"));
+        if (stored.FirstOrDefault(v => v.Scope == permit.Environment) is { } credential) return (credential.Source, credential.Version, null);
+        var environment = WireNames<TargetEnvironment>.GetName(permit.Environment);
+        return (default, 0, Refusal.Create(ApiError.CredentialScope, $"credential {use.Id} no longer has a value for {environment}"));
+    }
+
     private async Task<Refusal?> DecryptAndReportAsync(LeaseRequest request, GrantedLeaseCollection granted, bool isCombined, bool canShareLogins)
     {
         var permit = request.Permit;
@@ -221,7 +227,7 @@ public sealed partial class CredentialLeaseService(
             {
                 var started = time.GetTimestamp();
                 var token = canShareLogins ? LoginSharingToken.ForLease(row, permit.Environment, permit.ParentId!.Value, permit.Requester!) : null;
-                granted.Add(await DecryptLeaseAsync(row, permit.Environment) with { SharingToken = token?.ToString() });
+                granted.Add(await DecryptLeaseAsync(row, permit) with { SharingToken = token?.ToString() });
                 if (row.Source == CredentialSource.Local)
                     metrics.RecordFetchDuration("local", time.GetElapsedTime(started));
             }
@@ -255,10 +261,12 @@ public sealed partial class CredentialLeaseService(
         return Refusal.Create(ApiError.StaleAssignment, "the run is no longer executing this step");
     }
 
-    private async Task<GrantedLease> DecryptLeaseAsync(CredentialLease row, TargetEnvironment environment)
+    private async Task<GrantedLease> DecryptLeaseAsync(CredentialLease row, CredentialPermit permit)
     {
+        if (permit.Uses.First(use => use.Id == row.CredentialId) is { SealedValue: not null } input)
+            return new(row.LeaseId, row.CredentialId, row.TtlS, row.Source, await SecretInputProtector.OpenAsync(values, row.Tenant, input));
         var credential = (await store.FindByIdAsync(row.Tenant, row.CredentialId, CancellationToken.None))
-            .FirstOrDefault(v => v.Scope == environment);
+            .FirstOrDefault(v => v.Scope == permit.Environment);
         var value =
             credential is { Source: CredentialSource.Local } && credential.Version == row.CredentialVersion
                 ? await values.LoadAndDecryptAsync(

@@ -73,7 +73,7 @@ public sealed class SessionStarter(
             UseWorkers = useWorkers,
             BreakGlass = emergency?.Item?.BreakGlassId ?? breakGlassId,
             Origin = startRequest.Origin,
-            Inputs = GivenInputs.CreateIfStorable(request.Command?.ToInputs() ?? request.InputsJson),
+            Inputs = GivenInputs.CreateIfStorable(request.Command?.ToInputs() ?? GivenInputs.Mask(request.InputsJson, planned.SecretInputs)),
             Facts = SessionFactsBuilder.Build(request, startRequest.Origin, planned) with { Limits = accounts.GetRequesterLimits(request.Actor) },
             ParentId = startRequest.ParentId,
             TraceId = startRequest.TraceId,

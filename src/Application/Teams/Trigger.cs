@@ -40,6 +40,7 @@ public sealed record Trigger(Actor Requester, ImmutableArray<PlanRequest> Reques
             RunbookId = RunbookIds.Normalize(rule.Runbook),
             EnvironmentProfile = profile,
             DerivesProfile = !hasProfile,
+            SecretOwner = requester.Subject,
             InputsJson = rule.Inputs.ToImmutableSortedDictionary(input => input.Key, input => input.Value.GetRawText(), StringComparer.Ordinal),
         };
     }

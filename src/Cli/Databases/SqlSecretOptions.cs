@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Copying;
-using Cavra.Actors.Cli.Investigations.Guided;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 
@@ -11,8 +11,6 @@ namespace Cavra.Actors.Cli.Databases;
 /// <summary>Reads the values of the <c>:'name'</c> references in SQL, and uploads them apart from the request.</summary>
 internal sealed class SqlSecretOptions
 {
-    private static readonly string[] StandardInputPaths = ["-", "/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"];
-
     internal Option<string[]> Typed { get; } = new("--secret")
     {
         Description = "Ask without echo for the value of :'NAME' in the SQL, such as a password",
@@ -26,16 +24,14 @@ internal sealed class SqlSecretOptions
     internal async Task<SqlSecrets?> UploadAsync(ApiCommandContext call, string? scriptPath)
     {
         var typed = call.GetValue(Typed) ?? [];
-        var files = (call.GetValue(Files) ?? []).Select(entry => entry.Split('=', 2)).ToList();
-        if (files.Exists(entry => entry is not [_, [_, ..]]))
-            throw CreateError("--secret-file takes NAME=FILE.");
-        ImmutableArray<string> names = [.. files.Select(entry => entry[0]), .. typed];
+        var files = SecretValueReader.ParseFileOptions(call.GetValue(Files) ?? []);
+        ImmutableArray<string> names = [.. files.Select(file => file.Name), .. typed];
         if (names.IsEmpty)
             return null;
         CheckNames(names);
         var values = new List<string>();
-        foreach (var entry in files)
-            values.Add(CheckValue(entry[0], await ReadFileAsync(call, entry[1], scriptPath)));
+        foreach (var (name, path) in files)
+            values.Add(CheckValue(name, await ReadFileAsync(call, path, scriptPath)));
         foreach (var name in typed)
             values.Add(CheckValue(name, await AskAsync(call, name, scriptPath)));
 
@@ -67,30 +63,17 @@ internal sealed class SqlSecretOptions
         return value;
     }
 
-    private static async Task<string> ReadFileAsync(ApiCommandContext call, string path, string? scriptPath)
+    private static Task<string> ReadFileAsync(ApiCommandContext call, string path, string? scriptPath)
     {
-        if (scriptPath is not null && Locate(call, path) == Locate(call, scriptPath))
+        if (scriptPath is not null && SecretValueReader.Locate(call, path) == SecretValueReader.Locate(call, scriptPath))
             throw CreateError("a secret cannot come from the same input as the SQL. Put it in a file of its own.");
-        if (path == "-" && call.Context.CanPrompt)
-            throw CreateError("the terminal would show the secret. To type it without echo, use --secret NAME.");
-        var bytes = await UserTextFileReader.ReadBytesAsync(call.Context, path, SqlSecretBundle.MaxValueBytes, "4 KiB", call.CancellationToken);
-        return Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(path, bytes)).TrimEnd('\r', '\n');
+        return SecretValueReader.ReadFileAsync(call, path, SqlSecretBundle.MaxValueBytes);
     }
 
-    private static async Task<string> AskAsync(ApiCommandContext call, string name, string? scriptPath)
+    private static Task<string> AskAsync(ApiCommandContext call, string name, string? scriptPath)
     {
-        if (!call.Context.CanPrompt || StandardInputPaths.Contains(scriptPath, StringComparer.Ordinal))
+        if (!call.Context.CanPrompt || (scriptPath is not null && SecretValueReader.Locate(call, scriptPath) == "-"))
             throw CreateError($"--secret needs a terminal that the SQL does not come from. Pass --secret-file {name}=FILE instead.");
-        try
-        {
-            return await (await AnswerReader.OpenAsync(call.Context))!.AskAsync($"Value of {name}: ", isSecret: true);
-        }
-        catch (EndOfStreamException)
-        {
-            return "";
-        }
+        return SecretValueReader.AskAsync(call, name);
     }
-
-    private static string Locate(ApiCommandContext call, string path) =>
-        StandardInputPaths.Contains(path, StringComparer.Ordinal) ? "-" : Path.GetFullPath(path, call.Context.CurrentDirectory);
 }

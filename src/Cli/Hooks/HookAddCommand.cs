@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 
@@ -81,12 +82,15 @@ internal sealed class HookAddCommand(CliContext context)
         {
             _name, _file, _kind, _when, _ticket, _runbook, _profile, _inputs, _cancel, _replace,
         };
+        SecretInputOptions.AddTo(command);
         return command.WithApiHandler(context, "admin", AddHookAsync);
     }
 
     private async Task<int> AddHookAsync(ApiCommandContext call)
     {
-        var hook = call.GetValue(_file) is { } path ? await ReadHookFromFileAsync(call, path) : BuildHookFromOptions(call);
+        var given = ParseNameValuePairs("--input", call.GetValue(_inputs)).Select(pair => KeyValuePair.Create(pair.Name, (ApiValue)pair.Value));
+        var inputs = await SecretInputOptions.AddValuesAsync(call, call.GetValue(_runbook), given);
+        var hook = call.GetValue(_file) is { } path ? await ReadHookFromFileAsync(call, path) : BuildHookFromOptions(call, inputs);
         if (!call.GetValue(_replace)) hook.Version = 0;
         var saved = await call.Client.Hooks[call.GetValue(_name)].PutAsync(hook, call.CancellationToken);
         if (!call.Printer.TryPrintJson(saved)) HookCommands.PrintSavedHook(call, saved);
@@ -94,13 +98,13 @@ internal sealed class HookAddCommand(CliContext context)
         return ExitCodes.Ok;
     }
 
-    private HookRequest BuildHookFromOptions(ApiCommandContext call) => new()
+    private HookRequest BuildHookFromOptions(ApiCommandContext call, IReadOnlyDictionary<string, ApiValue> inputs) => new()
     {
         Kind = call.GetValue(_kind) ?? throw new CliFailureException("specify --kind and --ticket, or --file.", ExitCodes.Usage),
-        Rules = [BuildRuleFromOptions(call)],
+        Rules = [BuildRuleFromOptions(call, inputs)],
     };
 
-    private HookRequestRulesItem BuildRuleFromOptions(ApiCommandContext call) => new()
+    private HookRequestRulesItem BuildRuleFromOptions(ApiCommandContext call, IReadOnlyDictionary<string, ApiValue> inputs) => new()
     {
         Name = "default",
         When = [.. ParseNameValuePairs("--when", call.GetValue(_when)).Select(pair => CreateCondition(pair.Name, pair.Value))],
@@ -108,7 +112,7 @@ internal sealed class HookAddCommand(CliContext context)
             ?? throw new CliFailureException("specify --ticket, such as --ticket 'INC-{{/labels/alertname}}'.", ExitCodes.Usage),
         Runbook = call.GetValue(_runbook),
         EnvironmentProfile = call.GetValue(_profile),
-        Inputs = ParseNameValuePairs("--input", call.GetValue(_inputs)).Select(pair => KeyValuePair.Create(pair.Name, (ApiValue)pair.Value)),
+        Inputs = inputs,
         OnResolved = call.GetValue(_cancel) ? OnResolvedValues.Cancel : OnResolvedValues.Note,
     };
 

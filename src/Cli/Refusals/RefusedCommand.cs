@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Parsing;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks.Loading;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Refusals;

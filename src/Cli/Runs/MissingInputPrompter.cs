@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
@@ -17,9 +18,18 @@ internal static class MissingInputPrompter
     internal static async Task<List<string>> AskAsync(ApiCommandContext call, string? runbook, IReadOnlyList<string> names)
     {
         var declarations = runbook is null ? [] : await InputArgumentParser.GetDeclarationsAsync(call, runbook);
+        var secrets = runbook is null
+            ? [.. names.Where(SecretInputDetector.IsSecretLikeName)]
+            : await SecretInputOptions.ListSecretInputsAsync(call, runbook);
         List<string> arguments = [];
         foreach (var name in names.OrderBy(name => declarations.FindIndex(d => d.Name == name)))
         {
+            if (secrets.Contains(name))
+            {
+                arguments.Add($"{name}:={Quote(SecretInputOptions.RequireValue(name, await SecretValueReader.AskAsync(call, name)))}");
+                continue;
+            }
+
             var input = declarations.Find(d => d.Name == name) ?? InputDeclaration.Empty;
             var answer = await TerminalPrompt.AskAsync(call.Context, FormatLabel(name, input), call.CancellationToken, text => Validate(input, text));
             arguments.Add(input.Type switch

@@ -3,7 +3,6 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Wire;
 using GeneratedTicket = Cavra.Actors.Sessions.GeneratedTicket;
 
@@ -85,6 +84,7 @@ internal sealed class SessionRequestOptions
             _ticket.Description = "Ticket for the new run (default: the earlier run's ticket)";
         }
         foreach (var option in (Option[])[_mode, _input, _emergency, _reason, _outcome, _impact]) command.Add(option);
+        SecretInputOptions.AddTo(command);
         _window.AddTo(command);
     }
 
@@ -118,7 +118,8 @@ internal sealed class SessionRequestOptions
         where T : ApiModel
     {
         var request = EarlierRun is null ? ReadRequest(call) : await CopyRequestAsync(call, call.GetValue(EarlierRun));
-        await SetInputsAsync(call, request, call.GetValue(_input) ?? []);
+        var inputs = await InputArgumentParser.ResolveInputsAsync(call, request.Runbook, call.GetValue(_input) ?? []);
+        SetInputs(request, await SecretInputOptions.AddValuesAsync(call, request.Runbook, inputs));
         if (EarlierRun is not null || (call.GetValue(_profile) ?? call.GetValue(_environment)) is not null)
             return await SendAndCompleteAsync(call, send, request);
         try
@@ -184,7 +185,8 @@ internal sealed class SessionRequestOptions
             catch (CliFailureException e) when (call.IsInteractive && !hasPrompted && MissingInputPrompter.GetMissingInputs(e) is [_, ..] names)
             {
                 hasPrompted = true;
-                await SetInputsAsync(call, request, await MissingInputPrompter.AskAsync(call, request.Runbook, names));
+                var answers = await MissingInputPrompter.AskAsync(call, request.Runbook, names);
+                SetInputs(request, await InputArgumentParser.ResolveInputsAsync(call, request.Runbook, answers));
             }
         }
     }
@@ -229,13 +231,9 @@ internal sealed class SessionRequestOptions
         return request;
     }
 
-    private static async Task SetInputsAsync(ApiCommandContext call, Request request, IReadOnlyList<string> arguments)
+    private static void SetInputs(Request request, IReadOnlyDictionary<string, ApiValue> inputs)
     {
-        foreach (var (name, value) in await InputArgumentParser.ResolveInputsAsync(call, request.Runbook, arguments))
-        {
-            if (SecretInputDetector.IsSecretLikeName(name)) call.Printer.PrintStatus($"input '{name}': {SecretInputDetector.WarningMessage}.");
-            request.Inputs[name] = value;
-        }
+        foreach (var (name, value) in inputs) request.Inputs[name] = value;
     }
 
     private ExecutionRequest BuildBody(ApiCommandContext call, Request request)

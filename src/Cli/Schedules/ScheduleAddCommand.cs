@@ -68,6 +68,7 @@ internal sealed class ScheduleAddCommand
             "add",
             "Add a schedule that starts a runbook automatically\n"
                 + "To set the run times, specify either --cron or --every.") { _name, _runbook, _ticket, _environment, _profile, _mode, _inputs, _reason };
+        SecretInputOptions.AddTo(command);
         _timing.AddToCommand(command);
         foreach (var option in (Option[])[_readOnly, _catchUp, _lateness, _replace]) command.Add(option);
         return command.WithApiHandler(context, "operator", AddScheduleAsync);
@@ -107,6 +108,7 @@ internal sealed class ScheduleAddCommand
     {
         var timing = _timing.CreateRequest(call);
         var inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_runbook), call.GetValue(_inputs) ?? []);
+        inputs = await SecretInputOptions.AddValuesAsync(call, call.GetValue(_runbook), inputs);
         var profile = call.GetValue(_profile);
         EnvironmentProfileSelector.Validate(profile, call.GetValue(_environment));
         var request = new ScheduleRequest

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Schedules;
@@ -9,6 +10,8 @@ namespace Cavra.Actors.Cli.Schedules;
 internal sealed class ScheduleEditCommand() : ResourceEditCommand<Schedule>(ScheduleCommands.Resource)
 {
     protected override string[] ReadOnlyFields => ["anchor", "paused", "owner", "refused_in_a_row", "last_run", "next", "outlook"];
+
+    private IReadOnlyDictionary<string, ApiValue>? _secrets;
 
     // The server keeps the stored cron_days if a request omits it.
     protected override string[] CompoundOptions => ["--cron-days"];
@@ -22,7 +25,7 @@ internal sealed class ScheduleEditCommand() : ResourceEditCommand<Schedule>(Sche
         "--ticket" => "ticket_id",
         "--environment" or "--profile" => "environment_profile",
         "--mode" => "validation_mode",
-        "--input" => "inputs",
+        "--input" or SecretInputOptions.TypedName or SecretInputOptions.FileName => "inputs",
         "--zone" => "time_zone",
         _ => null,
     };
@@ -35,6 +38,12 @@ internal sealed class ScheduleEditCommand() : ResourceEditCommand<Schedule>(Sche
         {
             var inputs = await InputArgumentParser.ResolveInputsAsync(call, runbook, call.Parsed.GetRequiredValue<string[]>(option.Name));
             return SetEntries(call, option, [.. inputs.Select(input => (input.Key, input.Value))]);
+        }
+
+        if (option.Name is SecretInputOptions.TypedName or SecretInputOptions.FileName)
+        {
+            _secrets ??= await SecretInputOptions.AddValuesAsync(call, runbook, []);
+            return SetEntries(call, option, [.. _secrets.Select(input => (input.Key, input.Value))]);
         }
 
         var change = await base.ReadChangeAsync(call, option, stored);

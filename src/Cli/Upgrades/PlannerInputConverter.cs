@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization.Metadata;
 using Cavra.Actors.Client;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Upgrades;
@@ -13,7 +14,9 @@ internal static class PlannerInputConverter
     internal static T? ParseName<T>(string name)
         where T : struct, Enum => WireNames<T>.TryParse(name, out var value) ? value : null;
 
-    /// <summary>Returns the inputs of a run or schedule, each as JSON text.</summary>
-    internal static ImmutableSortedDictionary<string, string> ReadInputs(ApiValue inputs) =>
-        inputs.Properties.ToImmutableSortedDictionary(input => input.Key, input => input.Value.ToJsonString(), StringComparer.Ordinal);
+    /// <summary>Returns the inputs of a run or schedule, each as JSON text. Secret values are left out, because the server shows none.</summary>
+    internal static ImmutableSortedDictionary<string, string> ReadInputs(ApiValue inputs) => inputs.Properties
+        .Select(input => KeyValuePair.Create(input.Key, input.Value.ToJsonString()))
+        .Where(input => input.Value != Sessions.GivenInputs.MaskJson && !SecretInputCipher.IsStored(input.Value))
+        .ToImmutableSortedDictionary(StringComparer.Ordinal);
 }

@@ -126,6 +126,7 @@ internal sealed partial class HookReceiverGrain(
             EnvironmentProfile = run.EnvironmentProfile ?? default,
             DerivesProfile = run.EnvironmentProfile is null,
             InputsJson = run.InputsJson,
+            SecretOwner = received.Actor.Subject,
         })
         {
             Origin = new(SessionSource.Hook, received.HookName, alert.Summary)

@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Application.Teams;
@@ -23,6 +24,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.Undo;
@@ -60,7 +62,8 @@ internal sealed partial class SessionPlanner(
     IRunbookStore runbooks,
     IGrantStore grants,
     IExternalPolicyEngine secondEvaluator,
-    QuorumProblemRules? quorums = null)
+    QuorumProblemRules? quorums = null,
+    SecretInputProtector? secretInputs = null)
 {
     private static readonly ImmutableArray<string> RegistryProblemCodes =
         [ApiError.UnknownCredential, ApiError.CredentialScope, .. TargetErrorCodes.All];
@@ -104,9 +107,7 @@ internal sealed partial class SessionPlanner(
         return await PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(runbook, request.Command!.Text, time.GetUtcNow())!, registryStamp);
     }
 
-    /// <summary>Plans a run of a runbook.</summary>
-    /// <param name="registryStamp">The catalog's stamp, read after the request arrived (<see cref="IPlanSource"/>).</param>
-    public async Task<PlanReply> PlanRunbookAsync(PlanRequest request, CatalogEntry entry, string registryStamp)
+    private async Task<PlanReply> PlanWithOpenInputsAsync(PlanRequest request, CatalogEntry entry, string registryStamp)
     {
         if (GeneratedTicket.IsGenerated(request.TicketId) && !request.IsTicketGenerated)
             return new() { Problems = [FieldRefusalFactory.Create("ticket_id", GeneratedTicket.ReservedMessage)] };
@@ -205,13 +206,13 @@ internal sealed partial class SessionPlanner(
             IsUnattended: request.Origin?.Source is SessionSource.Schedule or SessionSource.Hook && format.Supports(FormatFeature.UnattendedRuns)
         );
         // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
-        var canCachePlan = !secondEvaluator.IsConfigured
+        var canCachePlan = !secondEvaluator.IsConfigured && SecretInputDetector.ListSealedInputs(entry.Runbook.Inputs).IsEmpty
             && request is { Shadow: false, Draft: null, Command: null, Undo: null, Emergency: null, OnlyReads: false, SkippedHosts.IsDefault: true };
         // Policy requirements depend on the current time and the requester, so those replies are not cached.
         var canCacheReply = canCachePlan && CanSaveOnHosts && request.InputsJson.IsEmpty && !policyData.HasRequirements;
         if (canCacheReply && plans.FindReply(key) is { } cached)
             return cached;
-        var compileRequest = await CreateCompileRequestAsync(request, entry, policyData, key);
+        var compileRequest = await AddSecretCipherAsync(await CreateCompileRequestAsync(request, entry, policyData, key));
         var compiled = await CompilePlanAsync(compileRequest, request, canCachePlan ? plans : null);
         if (request.Command is not null)
             compiled = await CompleteCommandAsync(compileRequest, compiled, request);

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Http;
 using Cavra.Actors.Runbooks.StepConnectors.Mcp;
@@ -32,9 +33,14 @@ internal static class ConnectorProgram
         using var cancellation = new StepCancellationMonitor(
             Console.OpenStandardInput(), Environment.GetEnvironmentVariable(RemoteClientConnector.TimeoutVariable));
         return arguments is [var name, .. var command] && Clients.TryGetValue(name, out var client)
-            ? await client(command, cancellation)
+            ? await client(RevealSecrets(name, command), cancellation)
             : await PrintUsageErrorAsync("unknown connector");
     }
+
+    private static string[] RevealSecrets(string name, string[] command) =>
+        Array.Exists(command, SecretPlaceholder.IsInText) && StepConnectorRegistry.FindByName(name) is RemoteClientConnector connector
+            ? connector.RevealSecrets(command, variable => Environment.GetEnvironmentVariable(variable) ?? "")
+            : command;
 
     private static Func<string[], StepCancellationMonitor, Task<int>> CreateClient<TCall>(
         ConnectorCallParser<TCall> parse, Func<TCall, StepCancellationMonitor, Task<int>> run)

@@ -1,5 +1,7 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
@@ -26,6 +28,10 @@ internal sealed partial class SqlSecretValues(IReadOnlyDictionary<string, string
     /// <exception cref="StepStartException">The values have expired, or are not the approved ones.</exception>
     internal static async Task<SqlSecretValues> LoadAsync(StepExecution step, CancellationToken cancellationToken)
     {
+        var inputs = step.Credentials.Where(file => step.Planned!.Credentials.Any(use => use.Id == file.Id && use.SealedValue is not null))
+            .ToDictionary(file => SecretPlaceholder.GetKey(file.Id), file => Encoding.UTF8.GetString(file.Content.Span), StringComparer.Ordinal);
+        if (inputs.Count > 0)
+            return new(inputs);
         if (step.IsRollback || step.Planned!.Database!.Secrets is not { } approved || SqlScript.IsCheck(step.Command))
             return None;
         try
@@ -51,13 +57,8 @@ internal sealed partial class SqlSecretValues(IReadOnlyDictionary<string, string
             return statement;
         if (isPostgres)
             return statement with { Text = SqlSecretReferences.Replace(statement.Text, isPostgres, name => $" E'{EscapeForPostgres(values[name])}' ") };
-        var parameters = new List<string>();
-        var text = SqlSecretReferences.Replace(statement.Text, isPostgres, name =>
-        {
-            parameters.Add(values[name]);
-            return " ? ";
-        });
-        return parameters.Count == 0 ? statement : new(text, [.. parameters]);
+        var text = SqlSecretReferences.Replace(statement.Text, isPostgres, _ => " ? ");
+        return text == statement.Text ? statement : AddMySqlParameters(statement) with { Text = text };
     }
 
     /// <summary>Inserts the values that are left in a MySQL statement, quoted as the session reads them at this moment.</summary>
@@ -97,6 +98,20 @@ internal sealed partial class SqlSecretValues(IReadOnlyDictionary<string, string
         }
 
         return HashRegex().Replace(masked.ToString(), Mask);
+    }
+
+    /// <summary>Puts the values among the parameters that the statement has from other inputs.</summary>
+    private SqlStatement AddMySqlParameters(SqlStatement statement)
+    {
+        foreach (var (index, name) in SqlSecretReferences.ListMySqlValues(statement.Text).Index())
+        {
+            if (name is null)
+                continue;
+            var types = statement.Types.IsEmpty ? statement.Types : statement.Types.Insert(index, InputType.String);
+            statement = statement with { Values = statement.Values.Insert(index, values[name]), Types = types };
+        }
+
+        return statement;
     }
 
     /// <summary>The last is how MySQL prints a text that a column's character set cannot hold.</summary>

@@ -50,15 +50,19 @@ public sealed class RunStartCommandTests
     }
 
     [Fact]
-    public async Task RunStart_InputWithSecretLikeName_PrintsVisibilityWarning()
+    public async Task RunStart_SecretOptions_SendOnlySecretInputs()
     {
-        await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/executions", ApiResponseSamples.BuildSession(), 201);
-        using var cli = new CliTestHarness(api);
+        const string Runbook = """{"runbook":{"inputs":[{"name":"password"},{"name":"pin","secret":true},{"name":"token","secret":false}]}}""";
+        await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/executions", ApiResponseSamples.BuildSession(), 201)
+            .AddResponse("GET /api/v1/runbooks/rb-x", Runbook);
+        using var cli = new CliTestHarness(api) { CanPrompt = true, Input = "0042\n" };
+        cli.WriteFile("pw", "Hunter2-plain\n");
 
-        (await cli.RunAsync("run", "start", "rb-x", "--input", "password=Hunter2-plain", "--input", "path=/srv")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("run", "start", "rb-x", "--secret-file", "token=pw")).ShouldBe(2, cli.Error);
+        (await cli.RunAsync("run", "start", "rb-x", "--secret-file", "password=pw", "--secret", "pin")).ShouldBe(0, cli.Error);
 
-        cli.Error.ShouldMention("input 'password' ... can see");
-        cli.Error.ShouldNotContain("input 'path'");
+        api.GetSingleRequest("POST", "/api/v1/executions").Body.ShouldContain("""{"password":"Hunter2-plain","pin":"0042"}""");
+        (cli.Out + cli.Error).ShouldNotContain("Hunter2");
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Approvals;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hooks;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Teams;
@@ -28,9 +29,13 @@ internal sealed class HookEndpoints(
     EnvironmentAuthorizer environmentAuthorizer,
     TriggerAuthorizer triggers,
     GrantOfferBuilder offers,
+    SecretInputProtector secretInputs,
     IGrainFactory grains
 )
 {
+    // Also applied to each response, because a runbook can make an input secret after the webhook was saved.
+    private readonly HookInputSealer _sealer = new(secretInputs);
+
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPost("/hooks/{id}", deliveryHandler.ReceiveDeliveryAsync,
@@ -101,7 +106,7 @@ internal sealed class HookEndpoints(
         {
             if (await environmentAuthorizer.CanReadAsync(AuthenticatedCaller.FromContext(context).Actor, stored.Hook)
                 && await triggers.CanViewAsync(AuthenticatedCaller.FromContext(context).Actor, Trigger.FromHook(stored.Hook)))
-                readable.Add(AddWaitingAlertCount(stored.Hook, waitingCounts));
+                readable.Add(AddWaitingAlertCount(await _sealer.SealAsync(stored.Hook), waitingCounts));
         }
 
         await PaginationHelper.WritePageAsync(context, readable, h => h.Name);
@@ -111,7 +116,7 @@ internal sealed class HookEndpoints(
     {
         if (await FindHookOrWriteProblemAsync(context) is { } hook)
             await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK,
-                AddWaitingAlertCount(hook, await store.CountWaitingAlertsAsync(hook.Tenant, context.RequestAborted)));
+                AddWaitingAlertCount(await _sealer.SealAsync(hook), await store.CountWaitingAlertsAsync(hook.Tenant, context.RequestAborted)));
     }
 
     private static Hook AddWaitingAlertCount(Hook hook, IReadOnlyDictionary<string, int> waitingCounts) =>
@@ -160,12 +165,15 @@ internal sealed class HookEndpoints(
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var (hook, secret, version) = HookBodyReader.Read(NamedResourceHelper.GetResourceName(context), body);
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        if (!body.HasErrors)
+            await _sealer.ValidateAsync(hook with { Tenant = actor.Tenant }, body.Fail);
         if (!body.HasErrors)
             hook = await HookRuleProfileValidator.CompleteRulesAsync(grains, AuthenticatedCaller.GetActorWithIpAddress(context), hook, body);
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        hook = await _sealer.SealAsync(hook with { Tenant = actor.Tenant });
         var id = hooks.GetItems(actor.Tenant).GetValueOrDefault(hook.Name)?.Hook.HookId ?? "";
-        var edited = hook with { Tenant = actor.Tenant, Owner = actor.Person, HookId = id };
+        var edited = hook with { Owner = actor.Person, HookId = id };
         var refusal = await triggers.CheckEditAsync(actor, edited) ?? await GrantEditGuard.CheckAsync(context, GrantHolder.FromHook(edited));
         if (refusal is not null)
             await ProblemResponseWriter.WriteAsync(context, refusal);

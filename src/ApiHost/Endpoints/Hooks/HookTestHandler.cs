@@ -5,6 +5,7 @@ using Cavra.Actors.Domain.Hooks.Alerts;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
@@ -62,6 +63,7 @@ internal sealed class HookTestHandler(HookDeliveryHandler deliveryHandler, IGrai
             DerivesProfile = sessionRequest.EnvironmentProfile is null,
             InputsJson = sessionRequest.InputsJson,
         };
+        request = request with { SecretOwner = request.Actor.Subject };
         var reply = await grains.GetGrain<IRunbookCatalog>(hook.Tenant.Value).PlanSessionAsync(request);
         var hasBreakGlass = await SessionStarter.FindBreakGlassOverrideAsync(grains, request, reply) is not null;
         result = result with
@@ -69,7 +71,8 @@ internal sealed class HookTestHandler(HookDeliveryHandler deliveryHandler, IGrai
             TicketId = sessionRequest.TicketId,
             RunbookId = reply.Plan?.RunbookId ?? sessionRequest.RunbookId,
             EnvironmentProfile = reply.Plan?.EnvironmentProfile ?? sessionRequest.EnvironmentProfile,
-            Inputs = sessionRequest.InputsJson.ToImmutableSortedDictionary(i => i.Key, i => JsonElement.Parse(i.Value)),
+            Inputs = GivenInputs.Mask(sessionRequest.InputsJson, reply.SecretInputs)
+                .ToImmutableSortedDictionary(i => i.Key, i => JsonElement.Parse(i.Value)),
             Approvals = reply.Plan?.Gates.Count(g => !g.Automatic) ?? 0,
         };
         if (reply.Problems.Length > 0 && !hasBreakGlass) return MarkAsRefused(result, reply.Problems[0]);

@@ -7,6 +7,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Application.Schedules;
 using Cavra.Actors.Application.Teams;
@@ -27,7 +28,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 /// </summary>
 internal sealed class ScheduleEndpoints(
     IGrainFactory grains, IScheduleReader reader, IdempotentRequestExecutor requests, IClusterFormat format, EnvironmentAuthorizer scope,
-    WallClock clock, INotificationChannelDirectory channels, TriggerAuthorizer triggers, GrantOfferBuilder offers, ScheduleBlockFinder blocks)
+    WallClock clock, INotificationChannelDirectory channels, TriggerAuthorizer triggers, GrantOfferBuilder offers, ScheduleBlockFinder blocks,
+    SecretInputProtector secretInputs)
 {
     private const int UpcomingRunCount = 10;
     private const int MaxReasonLength = 1000;
@@ -117,7 +119,8 @@ internal sealed class ScheduleEndpoints(
             {
                 var offered = await offers.BuildAsync(tenant, GrantCoverage.SchedulePrefix + schedule.Name, context.RequestAborted);
                 var blocked = await blocks.FindAsync(tenant, schedule, context.RequestAborted);
-                items.Add(WithNextRunTimes(tenant, schedule, 1) with { GrantOffer = offered.FirstOrDefault(), Blocked = blocked });
+                var shown = await SealInputsAsync(tenant, schedule);
+                items.Add(WithNextRunTimes(tenant, shown, 1) with { GrantOffer = offered.FirstOrDefault(), Blocked = blocked });
             }
 
             return page with { Items = [.. items] };
@@ -217,6 +220,7 @@ internal sealed class ScheduleEndpoints(
             body.Fail("only_reads", "cannot be used until all servers are upgraded, because older servers ignore this setting and would also run steps that make changes");
         version ??= IfMatchPrecondition.GetExpectedVersion(context);
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        schedule = await SealInputsAsync(actor.Tenant, schedule);
         var edited = GrantHolder.FromSchedule(actor.Tenant, schedule with { Owner = actor.Person, Anchor = stored?.Anchor });
         if (await GrantEditGuard.CheckAsync(context, edited) is { } warning)
             await ProblemResponseWriter.WriteAsync(context, warning);
@@ -289,8 +293,13 @@ internal sealed class ScheduleEndpoints(
         if (offered is [var offer] && outlook is not null)
             outlook = outlook with { GrantOffer = offer };
         var blocked = outlook is null ? null : await blocks.FindAsync(tenant, schedule, context.RequestAborted);
+        schedule = await SealInputsAsync(tenant, schedule);
         return WithNextRunTimes(tenant, schedule, UpcomingRunCount) with { Outlook = outlook, Blocked = blocked };
     }
+
+    /// <summary>Also applied to each response, because a runbook can make an input secret after the schedule was saved.</summary>
+    private async Task<Schedule> SealInputsAsync(TenantId tenant, Schedule schedule) =>
+        schedule with { Inputs = new(await secretInputs.SealInputsAsync(ScheduleRecordFactory.CreatePlanRequest(tenant, schedule))) };
 
     private Schedule WithNextRunTimes(TenantId tenant, Schedule schedule, int count) => schedule with
     {

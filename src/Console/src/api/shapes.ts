@@ -99,6 +99,7 @@ export interface RunbookInput {
   title?: string
   description?: string
   required?: boolean
+  secret?: boolean
   pattern?: string
   default?: unknown
   enum?: unknown[]

@@ -2,6 +2,7 @@ import { useState } from 'react'
 import type { RunbookInput } from '../api/shapes'
 import { UserText } from '../workspace/UserText'
 import { FileInput } from './FileInput'
+import { isSecret } from './values'
 
 export { valuesOf } from './values'
 
@@ -13,9 +14,7 @@ interface Props {
   files?: Record<string, string | undefined>
 }
 
-// As SecretInput has it.
-const secretName = /(password|passwd|passphrase|passcode|secret|token|(^|[_-])(pass|pwd)|(api|access|private|secret|auth|encryption)[_-]?key)$/i
-const isPublic = 'Anyone who can view the run can see this value. Store secrets as credentials instead.'
+const secretHint = 'Secret: nobody can see this value, not even approvers.'
 
 /** A form from the runbook's declared inputs. The API checks them; the pattern here only says so earlier. */
 export function Inputs({ inputs, given, onChange, files = {} }: Props) {
@@ -24,7 +23,7 @@ export function Inputs({ inputs, given, onChange, files = {} }: Props) {
     const value = given[input.name] ?? ''
     const wrong = value !== '' && !fits(input, value)
     const file = value === '' ? files[input.name] : undefined
-    const hint = [input.description, input.type === 'list' && 'One item per line.', secretName.test(input.name) && isPublic].filter(Boolean).join(' ')
+    const hint = [input.description, input.type === 'list' && 'One item per line.', isSecret(input) && secretHint].filter(Boolean).join(' ')
     return (
       <div key={input.name} className="field">
         <label htmlFor={id}>
@@ -72,6 +71,7 @@ function Control({ id, input, value, wrong, onChange }: ControlProps) {
   }
   const placeholder = input.default === undefined ? '' : String(input.default)
   const text = { ...field, className: 'input mono', 'aria-invalid': wrong, placeholder }
+  if (isSecret(input)) return <input {...text} type="password" autoComplete="new-password" onChange={(e) => onChange(e.target.value)} />
   if (tall) return <textarea {...text} onChange={(e) => onChange(e.target.value)} />
   return <input {...text} type={isNumber(input) ? 'number' : 'text'} onChange={(e) => onChange(e.target.value)} />
 }
@@ -79,6 +79,8 @@ function Control({ id, input, value, wrong, onChange }: ControlProps) {
 const isNumber = (input: RunbookInput) => input.type === 'integer' || input.type === 'number'
 
 function fits(input: RunbookInput, value: string): boolean {
+  // A schedule's form starts with the stored value, which only the server can open.
+  if (value.startsWith('cavra-sealed:')) return true
   if (isNumber(input)) return Number.isFinite(Number(value))
   // The pattern is one for each item.
   if (!input.pattern || input.type === 'list' || input.type === 'file') return true

@@ -22,6 +22,12 @@ it('leaves a file to be chosen again, and sends the one that was', () => {
   expect(valuesOf(declared, { config: JSON.stringify(file) })).toEqual({ config: file })
 })
 
+it('leaves a secret to be typed again, and sends it as text', () => {
+  const secrets: RunbookInput[] = [{ name: 'passcode', type: 'integer' }, { name: 'token', type: 'integer', secret: false }]
+  expect(valuesOf(secrets, givenOf({ passcode: '***', token: 7 }))).toEqual({ token: 7 })
+  expect(valuesOf(secrets, { passcode: '0042' })).toEqual({ passcode: '0042' })
+})
+
 it('fills in the hosts of the address, where it is clear which input takes them', () => {
   const [where, other]: RunbookInput[] = [{ name: 'where', type: 'hosts' }, { name: 'balancer', type: 'hosts' }]
   expect(withHosts([...declared, where!], {}, 'web-1')).toEqual({ where: 'web-1' })

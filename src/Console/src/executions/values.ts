@@ -3,13 +3,26 @@ import { fileOf } from '../workspace/GivenInputs'
 
 const isNumber = (input: RunbookInput) => input.type === 'integer' || input.type === 'number'
 
+// Keep this pattern in sync with SecretInputDetector.
+const secretName = /(password|passwd|passphrase|passcode|secret|token|(^|[_-])(pass|pwd)|(api|access|private|secret|auth|encryption)[_-]?key)$/i
+
+/** What a run shows in place of a secret input. */
+const mask = '***'
+
+/** Whether the server seals the input's value. */
+export function isSecret(input: RunbookInput): boolean {
+  if (input.enum || ['boolean', 'hosts', 'file', 'list'].includes(input.type ?? '')) return false
+  return input.secret ?? secretName.test(input.name)
+}
+
 /** The inputs as the API wants them: numbers as numbers, lists as lists, what is empty left to its default. */
 export function valuesOf(inputs: RunbookInput[], given: Record<string, string>): Record<string, unknown> {
   const values: Record<string, unknown> = {}
   for (const input of inputs) {
     const text = given[input.name]
     if (text === undefined || text === '') continue
-    if (isNumber(input)) values[input.name] = Number(text)
+    if (isSecret(input)) values[input.name] = text
+    else if (isNumber(input)) values[input.name] = Number(text)
     else if (input.type === 'boolean') values[input.name] = text === 'true'
     else if (input.type === 'list') values[input.name] = asList(text) ?? text.split('\n').filter((line) => line.trim() !== '')
     else if (input.type === 'file') values[input.name] = fileOf(parsed(text)) ?? text
@@ -31,9 +44,9 @@ export function parsed(text: string): unknown {
   }
 }
 
-/** The inputs of a former session as the form has them; `valuesOf` makes the same values of them again. Files have to be chosen again. */
+/** The inputs of a former session as the form has them; `valuesOf` makes the same values of them again. Files and secrets have to be given again. */
 export function givenOf(inputs: Record<string, unknown>): Record<string, string> {
-  const texts = Object.entries(inputs).map(([name, value]) => [name, fileOf(value) ? '' : Array.isArray(value) ? listText(value) : String(value)])
+  const texts = Object.entries(inputs).map(([name, value]) => [name, fileOf(value) || value === mask ? '' : Array.isArray(value) ? listText(value) : String(value)])
   return Object.fromEntries(texts)
 }
 

@@ -65,4 +65,7 @@ public sealed record InputDeclaration
 
     /// <summary>For an argument, the value including its templates; null if the default applies. For a list, it is a JSON array.</summary>
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Value { get; init; }
+
+    /// <summary>Whether a runbook declares the value to be secret or public. Null lets the input's name decide.</summary>
+    [Id(9), JsonIgnore] public bool? IsSecret { get; init; }
 }

@@ -83,6 +83,9 @@ public sealed record PlanRequest
     /// <summary>Whether the plan only shows future runs, so that a requirement's denial, such as a freeze, is a warning.</summary>
     [Id(561)] public bool IsForFutureRuns { get; init; }
 
+    /// <summary>The schedule, webhook or grant for which the sealed values among the inputs were stored. Null if none can be used.</summary>
+    [Id(1310)] public string? SecretOwner { get; init; }
+
     /// <summary>Returns the request with the ticket that it has in the selected environment.</summary>
     public PlanRequest WithTicketFor(TargetEnvironment environment) =>
         UsesImplicitInvestigation ? this with { TicketId = GeneratedTicket.ForInvestigation(Actor.Subject, environment) } : this;
@@ -126,4 +129,7 @@ public sealed record PlanReply
 
     /// <summary>The inspections that are not part of the plan.</summary>
     [Id(600)] public ImmutableArray<StepEstimate> Estimates { get; init; }
+
+    /// <summary>The names of the runbook's secret inputs, whose values must not be stored or shown.</summary>
+    [Id(1310)] public ImmutableArray<string> SecretInputs { get; init; }
 }

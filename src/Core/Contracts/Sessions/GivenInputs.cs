@@ -16,6 +16,16 @@ public sealed record GivenInputs(ImmutableSortedDictionary<string, string> Json)
     /// </summary>
     public const int MaxTotalLength = 32 * 1024;
 
+    /// <summary>The JSON text that a run has in place of a secret input's value.</summary>
+    public const string MaskJson = "\"***\"";
+
+    /// <summary>Replaces the values of the secret inputs with the mask.</summary>
+    public static ImmutableSortedDictionary<string, string> Mask(ImmutableSortedDictionary<string, string> inputs, ImmutableArray<string> secrets)
+    {
+        var given = (secrets.IsDefault ? [] : secrets).Where(name => inputs.GetValueOrDefault(name) is not (null or "null" or "\"\""));
+        return inputs.SetItems(given.Select(name => KeyValuePair.Create(name, MaskJson)));
+    }
+
     /// <summary>Wraps the inputs for storage. Returns null if they are empty or exceed <see cref="MaxTotalLength"/>.</summary>
     public static GivenInputs? CreateIfStorable(ImmutableSortedDictionary<string, string> inputs) =>
         inputs.IsEmpty || inputs.Sum(i => i.Key.Length + i.Value.Length) > MaxTotalLength ? null : new(inputs);

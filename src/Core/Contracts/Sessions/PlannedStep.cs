@@ -375,6 +375,10 @@ public sealed record CredentialUse(string Id, string? Env, int TtlSeconds)
     /// <summary>The environment variable that receives the path of the credential's file. Default: none.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? PathEnv { get; init; }
+
+    /// <summary>For a secret input, its encrypted value, which only the server can decrypt. Null for a stored credential.</summary>
+    [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SealedValue { get; init; }
 }
 
 /// <summary>The conditions for success: the exit code, and a pattern that standard output must contain.</summary>

@@ -37,6 +37,7 @@ public static class ScheduleRecordFactory
         KeepsCriticalDefault = true,
         ValidationMode = schedule.ValidationMode,
         InputsJson = schedule.Inputs.Json,
+        SecretOwner = "schedule:" + schedule.Name,
         OnlyReads = schedule.OnlyReads,
     };
 

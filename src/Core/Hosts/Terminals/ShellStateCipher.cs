@@ -10,12 +10,16 @@ public static class ShellStateCipher
     private const int TagBytes = 16;
     private const int HeaderBytes = NonceBytes + TagBytes;
 
-    public static string Encrypt(ReadOnlySpan<byte> key, string name, string value)
+    public static string Encrypt(ReadOnlySpan<byte> key, string name, string value) =>
+        Encrypt(key, name, value, RandomNumberGenerator.GetBytes(NonceBytes));
+
+    /// <param name="nonce">At least 12 bytes that no other name or value is encrypted with.</param>
+    public static string Encrypt(ReadOnlySpan<byte> key, string name, string value, ReadOnlySpan<byte> nonce)
     {
         var content = new byte[HeaderBytes + Encoding.UTF8.GetByteCount(value)];
         var text = content.AsSpan(HeaderBytes);
         Encoding.UTF8.GetBytes(value, text);
-        RandomNumberGenerator.Fill(content.AsSpan(0, NonceBytes));
+        nonce[..NonceBytes].CopyTo(content);
         using var cipher = new AesGcm(key, TagBytes);
         cipher.Encrypt(content.AsSpan(0, NonceBytes), text, text, content.AsSpan(NonceBytes, TagBytes), Encoding.UTF8.GetBytes(name));
         return Base64Url.EncodeToString(content);

@@ -27,7 +27,7 @@ public static class StepShellState
     /// <summary>Returns the step's command or rollback with its state restored, as policy must evaluate it.</summary>
     public static StepCommand GetCommandWithState(PlannedStep step, bool isRollback)
     {
-        var command = isRollback ? step.Rollback!.Command : step.Command;
+        var command = SecretStandIns.Assign(isRollback ? step.Rollback!.Command : step.Command, step.Credentials);
         var variables = GetVariables(step, null, isRollback);
         if (step.Terminal?.Line is not { } line)
             return ShellRestoreScript.PrependState(command, variables);

@@ -50,7 +50,7 @@ public static class OpenSqlInputs
             return runbook.Inputs;
         var open = request.InputsJson.Where(input => IsPlaceholder(input.Value)).Select(input => input.Key)
             .Intersect(new RunbookBehavior(runbook).SqlOnlyInputs, StringComparer.Ordinal).ToList();
-        return [.. runbook.Inputs.Select(input => open.Contains(input.Name) ? new InputDeclaration { Name = input.Name } : input)];
+        return [.. runbook.Inputs.Select(input => open.Contains(input.Name) ? new InputDeclaration { Name = input.Name, IsSecret = false } : input)];
     }
 
     /// <summary>Returns why a step of the plan cannot accept any value, or null.</summary>

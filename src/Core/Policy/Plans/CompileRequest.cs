@@ -10,6 +10,7 @@ using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
@@ -75,6 +76,11 @@ public sealed record CompileRequest : PlanningRequest
 
     /// <summary>The input values by name, each as JSON text.</summary>
     public ImmutableSortedDictionary<string, string> InputsJson { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
+
+    /// <summary>Seals the secret inputs. Plans that have any must not be cached, and can run only if this has the tenant's key.</summary>
+    public SecretInputCipher SecretCipher { get; init; } = TemporaryCipher;
+
+    private static SecretInputCipher TemporaryCipher { get; } = SecretInputCipher.CreateTemporary();
 
     /// <summary>The shell state that earlier runs left for a notebook's block. Plans that have one must not be cached.</summary>
     public SharedTerminal? SharedTerminal { get; init; }

@@ -50,10 +50,11 @@ public sealed class PlanCompiler
         if (ValidationModeRules.ValidateMode(mode, runbook, profile.Environment) is { } modeProblem)
             problems.Add(Refusal.Create(ApiError.ValidationModeNotAllowed, modeProblem));
         var declarations = OpenSqlInputs.ListDeclarations(request, runbook);
-        var inputs = InputValueValidator.ValidateInputs(declarations, request.InputsJson, request.FileSizes, runbook.Arguments);
+        var inputs = new SecretInputSealer(request, runbook, declarations).ValidateAndSeal();
         if (!inputs.IsValid)
             return new CompiledPlan(null, [.. problems, PlanValidator.CreateInvalidInputsRefusal(inputs)]);
 
+        runbook = SecretInputSealer.DeclareAsText(runbook, inputs);
         var compiled = new PlanCompiler(request with { Runbook = runbook }, inputs, mode, problems).RunStages();
         return compiled with { InputsDigest = GrantBinding.ComputeInputsDigest(inputs), Definition = GrantBinding.CreateDefinition(request, inputs) };
     }

@@ -125,7 +125,8 @@ internal static class PlanValidator
     }
 
     private static IEnumerable<string> ListCredentialIds(IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps) =>
-        steps.SelectMany(s => s.Planned.Credentials).Select(c => c.Id).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
+        steps.SelectMany(s => s.Planned.Credentials).Where(c => c.SealedValue is null)
+            .Select(c => c.Id).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
     private static Refusal? ValidateNoStepIsDenied(CompileRequest request, IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps)
     {

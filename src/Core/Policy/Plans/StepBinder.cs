@@ -21,6 +21,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
     private readonly ProfileRules _profile = EnvironmentProfileCatalog.GetRules(request.Profile);
     private readonly StepDataPlanner _dataPlanner = new(request.Runbook, checkedInputs.Values);
     private readonly TerminalPlanner _terminalPlanner = new();
+    private readonly SecretInputBinder _secretBinder = new(request, checkedInputs.Secrets);
 
     /// <summary>Errors from evaluating step conditions.</summary>
     public IEnumerable<Refusal> ConditionProblems => _dataPlanner.Problems.Select(problem => Refusal.Create(
@@ -69,6 +70,8 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
         planned = PlannedStepFields.CopyToPlannedStep(planned, step, _inputs);
         planned = TargetKinds.Bind(planned, step, Context);
         planned = AddShellState(planned, step);
+        if (_secretBinder.FindProblem(planned, step, connector, values) is { } secretProblem)
+            ValueProblems.TryAdd(number, secretProblem);
         var canAssumeRead = request is { CanDeferReadChecks: true, IsReadOnly: false };
         return canAssumeRead ? DeferredReadChecker.AssumeRead(planned, request.Profile, request.Policy) : planned;
     }
@@ -120,7 +123,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
                 ? PlanRollback(rollback, StepLoop.Substitute(connector, rollback.Command, values, step.ForEach))
                 : null,
             RetryBackoffSeconds = ToWholeSeconds(step.RetryBackoff),
-            Credentials = [.. step.Credentials.Select(c => new CredentialUse(c.Id, c.Env, ToWholeSeconds(c.Ttl)) { PathEnv = c.PathEnv })],
+            Credentials = [.. step.Credentials.Select(PlanCredential), .. _secretBinder.ListCredentials(step, connector, values)],
             Expect = step.Expect,
             Writable = InputSubstitution.SubstituteInputs(step.Writable, _inputs),
             Network = CollectNetworkDestinations(step, connector, values),
@@ -151,6 +154,9 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
             Decision = PlaceholderDecision,
             Digest = "",
         };
+
+    private static CredentialUse PlanCredential(StepCredential credential) =>
+        new(credential.Id, credential.Env, ToWholeSeconds(credential.Ttl)) { PathEnv = credential.PathEnv, SealedValue = credential.SealedValue };
 
     private RollbackAction PlanRollback(RollbackCommand rollback, StepCommand command) =>
         new(command, ToWholeSeconds(rollback.Timeout), rollback.Conditions)

@@ -47,6 +47,8 @@ internal sealed class StepPlanner
         _rollsBackEarlier |= step is { RequiresRollback: true, Rollback: not null };
 
         planned = ReadOnEveryHost(PlanAccess(planned, step));
+        if (SecretInputBinder.FindDerivedProblem(planned) is { } secretProblem)
+            Binder.ValueProblems.TryAdd(number, secretProblem);
         var isChange = _request.Supports(FormatFeature.LockAndCheckMarks) && !planned.IsProvenReadOnly;
         planned = planned with
         {

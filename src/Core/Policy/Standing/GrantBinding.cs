@@ -92,7 +92,7 @@ public static class GrantBinding
     {
         using var digest = new DigestWriter("cavra.grant-inputs.v1");
         foreach (var (name, value) in inputs.Values.ExceptBy(ignored, input => input.Key).OrderBy(input => input.Key, StringComparer.Ordinal))
-            digest.WriteString(name).WriteString(value);
+            digest.WriteString(name).WriteString(inputs.Fingerprints.GetValueOrDefault(name, value));
         return digest.WriteList(inputs.Files, file => digest.WriteString(file.Input).WriteString(file.Sha256)).ComputeDigest();
     }
 

@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -86,8 +87,15 @@ public sealed class GrantRequestPlanner(IReadOnlyList<(GivenInputs Inputs, PlanR
     // An input that only a condition reads appears in no command.
     private string DescribeInputs() => string.Concat(variants
         .SelectMany(variant => variant.Inputs.Json)
-        .GroupBy(input => input.Key, input => OpenSqlInputs.IsPlaceholder(input.Value) ? "any valid value" : input.Value, StringComparer.Ordinal)
+        .GroupBy(input => input.Key, input => DescribeValue(input.Value), StringComparer.Ordinal)
         .Select(values => $" The input {values.Key} is {string.Join(" or ", values.Distinct(StringComparer.Ordinal))}."));
+
+    private static string DescribeValue(string json)
+    {
+        if (SecretInputCipher.IsStored(json))
+            return "a fixed secret value";
+        return OpenSqlInputs.IsPlaceholder(json) ? "any valid value" : json;
+    }
 
     private string DescribeBounds(GrantScope scope)
     {

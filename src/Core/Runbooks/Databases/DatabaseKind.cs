@@ -37,7 +37,7 @@ internal sealed class DatabaseKind : ITargetKind
         return new()
         {
             // A database step cannot declare credentials of its own.
-            Logins = step.Credentials.Select(credential => credential.Id),
+            Logins = step.Credentials.Where(use => use.SealedValue is null).Select(use => use.Id),
             Users = databases.Select(database => SqlExplainScript.SelectLogin(step.Command, database).User),
             Destinations = databases.Select(ToDestination),
             SshHosts = databases.Select(database => database.ToHost()),

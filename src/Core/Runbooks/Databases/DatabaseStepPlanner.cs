@@ -122,7 +122,8 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
             : [SqlExplainScript.SelectLogin(planned.Command, database)];
         var ids = logins.OfType<DatabaseLogin>().Select(login => login.Credential)
             .Union((database.Jump?.ConnectionChain ?? []).Where(host => !host.Certificate).Select(host => host.KeyCredential));
-        return [.. ids.Select(id => new CredentialUse(id, null, (int)StepCredential.MaxTtl.TotalSeconds))];
+        var secretInputs = planned.Credentials.Where(use => use.SealedValue is not null);
+        return [.. ids.Select(id => new CredentialUse(id, null, (int)StepCredential.MaxTtl.TotalSeconds)), .. secretInputs];
     }
 
     /// <summary>A step that received the credential itself could print rows where everyone sees them.</summary>

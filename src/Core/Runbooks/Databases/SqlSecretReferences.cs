@@ -1,5 +1,7 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Databases;
@@ -42,11 +44,36 @@ public static class SqlSecretReferences
         return text.ToString();
     }
 
+    /// <summary>Returns the marked reference to a secret.</summary>
+    internal static string Format(string name) => $":'{name}'{SqlToken.SecretMarker}";
+
+    /// <summary>Turns the templates of secret inputs into marked references. Unlike a parameter, they also work in <c>ALTER USER</c>.</summary>
+    internal static string MarkInputs(string sql, IReadOnlyDictionary<string, string> inputs)
+    {
+        foreach (var input in InputTemplateParser.Parse(sql).OfType<TemplatePart.InputReference>().Reverse())
+        {
+            if (!SecretPlaceholder.IsFor(input.Name, inputs.GetValueOrDefault(input.Name, "")))
+                continue;
+            var end = input.Index + input.Length;
+            var quotes = sql.AsSpan(0, input.Index).EndsWith('\'') && sql.AsSpan(end).StartsWith('\'') ? 1 : 0;
+            sql = sql[..(input.Index - quotes)] + Format(input.Name) + sql[(end + quotes)..];
+        }
+
+        return sql;
+    }
+
+    /// <summary>Lists the values of a MySQL statement in order: the name of each secret, and null for each <c>?</c>.</summary>
+    public static IEnumerable<string?> ListMySqlValues(string statement) => SqlTokenizer.Tokenize(statement, SqlDialect.MySql).Items
+        .Where(token => token is { IsSecret: true } or { Kind: SqlTokenKind.Value, Text: "?" })
+        .Select(token => token.IsSecret ? token.Text : null);
+
     /// <summary>Returns why the step's references and its secrets do not fit, or null.</summary>
     internal static string? FindProblem(PlannedStep step, PlannedDatabase database)
     {
         var sql = step.Command.Argv[0];
         var isPostgres = database.IsPostgres;
+        if (step.Credentials.Any(use => use.SealedValue is not null))
+            return FindInputProblem(step, isPostgres);
         var names = database.Secrets?.Names ?? [];
         if (step.Rollback is { Automatic: false, Command.Argv: [var rollback, ..] } && RefersToSecret(rollback, database))
             return "A rollback cannot use a secret value, because it may run after the value has expired.";
@@ -57,6 +84,14 @@ public static class SqlSecretReferences
         if (names.Except(used, StringComparer.Ordinal).FirstOrDefault() is { } unused)
             return $"The SQL does not use the secret {unused}. Write :'{unused}' in place of a whole string, and not inside a string or a DO block.";
         return names.IsEmpty ? null : FindPlaceProblem(sql, isPostgres);
+    }
+
+    /// <summary>A secret input stays with its run, so a rollback can use it too.</summary>
+    private static string? FindInputProblem(PlannedStep step, bool isPostgres)
+    {
+        StepCommand[] commands = step.Rollback is { Automatic: false } rollback ? [step.Command, rollback.Command] : [step.Command];
+        return commands.Select(command => command.Argv[0]).Where(sql => ListMarked(sql, isPostgres).Count > 0)
+            .Select(sql => FindPlaceProblem(sql, isPostgres)).FirstOrDefault(problem => problem is not null);
     }
 
     /// <summary>Approvers do not see the value, so it must not become code.</summary>

@@ -2,6 +2,7 @@ using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
@@ -29,10 +30,24 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
         // A stored runbook can expect the row counts of the portable translation.
         if (request.IsAdHoc || SqlParameterBinder.TranslateClientCommand(sql) is null)
             step = step with { Command = step.Command with { Argv = [SqlClientCommands.Translate(sql, database.IsPostgres) ?? sql] } };
+        if (inputs.Values.Any(SecretPlaceholder.IsInText))
+            step = MarkSecretInputs(step);
         if (!database.IsPostgres && request.Supports(FormatFeature.MySqlScripts))
             step = RewriteQuotes(step);
 
         return IsUndeclaredAction(step, database) ? step with { Irreversible = true } : step;
+    }
+
+    private RunbookStep MarkSecretInputs(RunbookStep step)
+    {
+        return step with
+        {
+            Command = Mark(step.Command),
+            Preview = step.Preview is null ? null : step.Preview with { Command = Mark(step.Preview.Command) },
+            Rollback = step.Rollback is { IsAutomatic: false } written ? written with { Command = Mark(written.Command) } : step.Rollback,
+        };
+
+        StepCommand Mark(StepCommand command) => command with { Argv = [.. command.Argv.Select(sql => SqlSecretReferences.MarkInputs(sql, inputs))] };
     }
 
     private static RunbookStep RewriteQuotes(RunbookStep step)

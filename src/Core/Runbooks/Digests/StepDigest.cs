@@ -75,6 +75,8 @@ public static class StepDigest
         // Write nothing for a step without path variables, so its digest matches the one from earlier releases.
         if (step.Credentials.Any(c => c.PathEnv is not null))
             digest.WriteString("credential-paths").WriteList(step.Credentials, c => digest.WriteString(c.PathEnv));
+        if (step.Credentials.Any(c => c.SealedValue is not null))
+            digest.WriteString("secret-inputs").WriteList(step.Credentials, c => digest.WriteString(c.SealedValue));
         digest.WriteStrings(step.Writable).WriteStrings(step.Network).WriteStrings(step.Targets);
         digest.WriteNumber(step.ActionBudget?.PerSeconds).WriteNumber(step.ActionBudget?.Max);
         WriteConnector(digest, step);

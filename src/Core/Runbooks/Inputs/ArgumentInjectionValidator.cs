@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Code;
 using Cavra.Actors.CommandAnalysis.Reading;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -39,6 +40,8 @@ internal static class ArgumentInjectionValidator
     public static string? ValidateValues(StepCommand command, IReadOnlyDictionary<string, string> values)
     {
         var names = InputTemplateParser.GetReferencedNames(command.Argv).Where(values.ContainsKey).ToList();
+        // The value of a secret is checked apart from the others, because no message may show it.
+        names.RemoveAll(name => SecretPlaceholder.IsFor(name, values[name]));
         if (names.Count > 0 && command.Shell)
             command = command with { Argv = [InlineTemplateVariables(command.Argv[0])] };
         if (names.Count == 0 || DescribeUnsafeEffect(command, values, names) is not { } combinedEffect)

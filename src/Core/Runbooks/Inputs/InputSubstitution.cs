@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Inputs.Places;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Inputs;
@@ -10,9 +11,20 @@ namespace Cavra.Actors.Runbooks.Inputs;
 public static class InputSubstitution
 {
     /// <summary>Returns the command with its templates replaced by input values.</summary>
-    public static StepCommand SubstituteInputs(StepCommand command, IReadOnlyDictionary<string, string> values) => command.Shell
-        ? command with { Argv = [ShellInputBinder.BindInputs(command.Argv[0], values)] }
-        : command with { Argv = SubstituteArguments(command.Argv, values) };
+    public static StepCommand SubstituteInputs(StepCommand command, IReadOnlyDictionary<string, string> values)
+    {
+        if (command.Shell)
+            return command with { Argv = [ShellInputBinder.BindInputs(command.Argv[0], values)] };
+        var argv = SubstituteArguments(command.Argv, values);
+        var hasSecret = argv.Any(SecretPlaceholder.IsInText)
+            && InputTemplateParser.GetReferencedNames(command.Argv).Any(name => SecretPlaceholder.IsFor(name, values[name]));
+        return hasSecret ? SecretPlaceholder.ToScript(argv) : command with { Argv = argv };
+    }
+
+    /// <summary>Returns each template of a command or script with the quoting that its position needs.</summary>
+    internal static List<TemplateOccurrence> ListOccurrences(StepCommand command, IReadOnlyDictionary<string, string> values) => command.Shell
+        ? TemplateQuotingAnalyzer.AnalyzeScript(ListInputExpander.ExpandScript(command.Argv[0], values).Script)
+        : TemplateQuotingAnalyzer.AnalyzeArguments(ListInputExpander.ExpandArguments(command.Argv, values).Texts);
 
     /// <summary>
     /// Substitutes values into a program's arguments. If an argument contains code, values are quoted for the interpreter of that code.
@@ -24,8 +36,11 @@ public static class InputSubstitution
         var (texts, orderedValues) = ListInputExpander.ExpandArguments(argv, values);
         var places = TemplateQuotingAnalyzer.AnalyzeArguments(texts);
         var next = 0;
-        return [.. texts.Select(text => ReplaceTemplates(text, _ => places[next].QuoteValue(orderedValues[next++])))];
+        return [.. texts.Select(text => ReplaceTemplates(text, _ => QuoteValue(places[next], orderedValues[next++])))];
     }
+
+    private static string QuoteValue(TemplateOccurrence place, string value) =>
+        SecretPlaceholder.IsFor(place.Name, value) ? SecretPlaceholder.Format(place.SecretKey) : place.QuoteValue(value);
 
     /// <summary>Substitutes input values into each string. A list input expands to one string per item.</summary>
     public static ImmutableArray<string> SubstituteInputs(ImmutableArray<string> texts, IReadOnlyDictionary<string, string> values)

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepData;
@@ -18,6 +19,12 @@ public sealed record InputValidationResult(
 
     /// <summary>The required inputs that have no value.</summary>
     public ImmutableArray<string> Missing { get; init; } = [];
+
+    /// <summary>The values of secret inputs and arguments, once <see cref="Values"/> has placeholders for them.</summary>
+    internal IReadOnlyDictionary<string, string> Secrets { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>A keyed hash of each of the <see cref="Secrets"/>.</summary>
+    internal IReadOnlyDictionary<string, string> Fingerprints { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     public bool IsValid => Problems.IsEmpty;
 }
@@ -107,6 +114,8 @@ public static class InputValueValidator
             return $"has {value.Length} characters; the maximum is {input.MaxLength}.";
         if (UnsafeCharacterValidator.ValidateText(value, multiline: true) is { } unsafeText)
             return unsafeText + ".";
+        if (SecretPlaceholder.IsInText(value))
+            return $"contains the reserved text {SecretPlaceholder.VariablePrefix}.";
         if (ValidateType(input.Type, value) is { } typeError)
             return typeError;
         if (!input.Enum.IsEmpty && !input.Enum.Contains(value))

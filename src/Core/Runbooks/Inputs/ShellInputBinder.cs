@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.Inputs.Places;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Inputs;
@@ -69,6 +70,12 @@ internal static class ShellInputBinder
             // A value that is quoted for another interpreter gets its own numbered variable. The names cannot collide, because input names
             // never start with a digit.
             var (value, isItem) = orderedValues[i];
+            if (SecretPlaceholder.IsFor(inputs[i].Name, value))
+            {
+                variables[i] = SecretPlaceholder.GetVariable(places[i].SecretKey);
+                continue;
+            }
+
             // Strip leading zeros in arithmetic, because the shell would parse the number as octal.
             var quotedValue =
                 contexts[inputs[i].Index] == ShellQuotingContext.Arithmetic

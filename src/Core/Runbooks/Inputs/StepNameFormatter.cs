@@ -48,6 +48,8 @@ internal static class StepNameFormatter
     {
         if (!inputs.Values.TryGetValue(input, out var value))
             return null;
+        if (inputs.Secrets.ContainsKey(input))
+            return "***";
         var file = inputs.Files.FirstOrDefault(f => f.Input == input);
         if (file is not null) return file.Name;
         return ListInputExpander.IsList(input, inputs.Values) ? string.Join(", ", ListInputExpander.ParseItems(value)!) : value;

@@ -3,6 +3,7 @@ using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;
@@ -91,11 +92,29 @@ public static class RunbookLoader
             ? new RunbookComposer(runbook, usableRunbooks ?? EmptyRunbookResolver.Instance, rules.AddError)
             : null;
         runbook = composer?.Compose() ?? runbook;
+        if (!problems.HasProblems)
+            ValidateSecretInputs(runbook, composer, rules);
         if (problems.HasProblems)
             return new RunbookLoadResult(null, problems.ToSortedList());
         var result = ReloadFromCanonicalJson(runbook, composer, rules, problems, maxBytes);
         return !result.IsValid ? result
             : result with { StepLines = [.. GetStepPaths(runbook).Select(p => rules.GetLineNumber(composer?.FindSourcePath(p.Place) ?? p.Path))] };
+    }
+
+    /// <summary>Stored runbooks are not checked here, so that only a run that would reveal a value is refused.</summary>
+    private static void ValidateSecretInputs(Runbook runbook, RunbookComposer? composer, RunbookValidator rules)
+    {
+        foreach (var (index, input) in runbook.Inputs.Index())
+        {
+            if (SecretInputRules.FindDeclarationProblem(input) is { } problem)
+                rules.AddError($"inputs[{index}]", problem);
+        }
+
+        var singleValues = runbook.Inputs.RemoveAll(input => input.Type == InputType.List);
+        var secrets = SecretInputDetector.AddArguments(SecretInputDetector.ListSealedInputs(singleValues), runbook.Arguments);
+        var paths = GetStepPaths(runbook).Select(step => composer?.FindSourcePath(step.Place) ?? step.Path);
+        foreach (var misuse in SecretInputRules.FindMisuses(runbook, secrets))
+            rules.AddError(misuse.StepIndex is { } index ? paths.ElementAt(index) : "steps", misuse.Message);
     }
 
     private static IEnumerable<(string Place, string Path)> GetStepPaths(Runbook runbook) =>
@@ -184,25 +203,6 @@ public static class RunbookLoader
         ParseTree(text, format, new RunbookProblemCollector()) is RawMap map
             ? StepFolder.FindPlaybookDirectories(RunbookBinder.BindRunbook(map), folderPath)
             : [];
-
-    /// <summary>
-    /// Returns a warning for each input whose name suggests a secret, because inputs must not contain secrets. Best effort if the document
-    /// is invalid.
-    /// </summary>
-    public static IReadOnlyList<RunbookProblem> FindSecretLikeInputs(string text, RunbookFormat format = RunbookFormat.Yaml)
-    {
-        if (ParseTree(text, format, new RunbookProblemCollector()) is not RawMap map)
-            return [];
-        var inputNodes = map.Fields.FirstOrDefault(f => f.Name == "inputs")?.Value is RawList list ? list.Items : [];
-        return
-        [
-            .. from input in RunbookBinder.BindRunbook(map).Inputs.Index()
-               where SecretInputDetector.IsSecretLikeName(input.Item.Name)
-               let position = input.Index < inputNodes.Count ? inputNodes[input.Index].Mark : map.Mark
-               select new RunbookProblem(
-                   position.Line, position.Column, $"inputs[{input.Index}]", $"'{input.Item.Name}': {SecretInputDetector.WarningMessage}."),
-        ];
-    }
 
     /// <summary>Returns a warning for each script that runs in <c>sh</c> but has bash syntax.</summary>
     public static IReadOnlyList<RunbookProblem> FindBashSyntax(string text, RunbookFormat format) =>

@@ -120,6 +120,7 @@ internal static class RunbookSchemaDefinition
         new FieldShape("type", new ChoiceShape(
             "The input type. Default: string.", "string", "integer", "number", "boolean", "hosts", "list", "file")),
         new FieldShape("required", new BooleanShape("Whether the input is required.")),
+        new FieldShape("secret", new BooleanShape("Whether the value is sealed and masked. Default: true for a name such as password or api_token.")),
         new FieldShape(
             "default",
             ScalarOrListValue with { Description = "The default value, or the default items for a list input." }

@@ -78,6 +78,8 @@ public static class CanonicalRunbookSerializer
         json.WriteString("type", input.Type.ToWireName());
         if (input.Required)
             json.WriteBoolean("required", true);
+        if (input.IsSecret is { } isSecret)
+            json.WriteBoolean("secret", isSecret);
         WriteInputValue(json, "default", input.Type, input.Default);
         json.WriteString("pattern", input.Pattern);
         json.WriteStringArray("enum", input.Enum);

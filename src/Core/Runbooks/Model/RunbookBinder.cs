@@ -73,6 +73,7 @@ internal static class RunbookBinder
             Name = reader.GetString("name") ?? "",
             Type = type,
             Required = reader.GetBoolean("required"),
+            IsSecret = reader.HasField("secret") ? reader.GetBoolean("secret") : null,
             Default = ReadInputValue(reader, "default", type),
             Pattern = reader.GetString("pattern"),
             Enum = reader.GetStringList("enum"),

@@ -195,4 +195,7 @@ public sealed record StepCredential(string Id, string? Env, TimeSpan Ttl)
 
     /// <summary>The environment variable that receives the path of the credential's file, or null.</summary>
     public string? PathEnv { get; init; }
+
+    /// <summary>The secret input that an undo takes over from its run, or null.</summary>
+    internal string? SealedValue { get; init; }
 }

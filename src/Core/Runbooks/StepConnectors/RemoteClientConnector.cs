@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
@@ -56,6 +57,16 @@ public abstract class RemoteClientConnector : StepConnector
 
     /// <inheritdoc/>
     public override ConnectorLaunch CreateLaunch(ConnectorCall call) => new() { Argv = call.Command.Argv, UsesWorkerExecutable = true };
+
+    /// <summary>Replaces the placeholders of secret inputs. The client calls it, so that its own arguments never contain a value.</summary>
+    public string[] RevealSecrets(string[] arguments, Func<string, string> getVariable) =>
+    [
+        .. arguments.Select((word, index) => string.Concat(
+            SecretPlaceholder.ConvertPieces(word, text => text, variable => EncodeSecret(arguments, index, getVariable(variable))))),
+    ];
+
+    /// <summary>Returns a secret as it must be written in the argument at this index.</summary>
+    protected abstract string EncodeSecret(string[] arguments, int index, string value);
 
     /// <inheritdoc/>
     public override (int? ExitCode, RemainingChanges Changes) DecodeExitCode(int? exitCode)

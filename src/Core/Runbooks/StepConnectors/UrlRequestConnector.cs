@@ -1,5 +1,6 @@
 using System.Text.Encodings.Web;
 using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
@@ -44,11 +45,7 @@ public abstract class UrlRequestConnector : RemoteClientConnector
     public override StepCommand SubstituteInputs(StepCommand command, IReadOnlyDictionary<string, string> inputs)
     {
         var urlValues = PercentEncodeValues(inputs);
-        var jsonValues = inputs.ToDictionary(
-            i => i.Key,
-            i => JsonEncodedText.Encode(i.Value, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value,
-            StringComparer.Ordinal
-        );
+        var jsonValues = inputs.ToDictionary(i => i.Key, i => EncodeJson(i.Value), StringComparer.Ordinal);
         var words = command.Argv.Select(
             (word, i) =>
                 InputSubstitution.SubstituteInputs(
@@ -68,6 +65,16 @@ public abstract class UrlRequestConnector : RemoteClientConnector
                 template.Argv[UrlArgumentIndex], PercentEncodeValues(inputs), allowEmptyLastSegment: template.Argv[0] is "GET" or "HEAD")
             : null;
 
-    private static Dictionary<string, string> PercentEncodeValues(IReadOnlyDictionary<string, string> inputs) =>
-        inputs.ToDictionary(i => i.Key, i => Uri.EscapeDataString(i.Value), StringComparer.Ordinal);
+    /// <inheritdoc/>
+    protected override string EncodeSecret(string[] arguments, int index, string value)
+    {
+        if (index == UrlArgumentIndex)
+            return Uri.EscapeDataString(value);
+        return index > 0 && arguments[index - 1] == "--json" ? EncodeJson(value) : value;
+    }
+
+    private static string EncodeJson(string value) => JsonEncodedText.Encode(value, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value;
+
+    private static Dictionary<string, string> PercentEncodeValues(IReadOnlyDictionary<string, string> inputs) => inputs.ToDictionary(
+        i => i.Key, i => SecretPlaceholder.IsFor(i.Key, i.Value) ? i.Value : Uri.EscapeDataString(i.Value), StringComparer.Ordinal);
 }

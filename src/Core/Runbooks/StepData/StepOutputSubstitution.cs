@@ -1,6 +1,7 @@
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -115,6 +116,9 @@ public static class StepOutputSubstitution
             return argumentError;
         if (template.Needs.IsDefaultOrEmpty && values.IsDefaultOrEmpty)
             return null;
+        var outputs = (hosts.IsDefault ? [] : hosts).SelectMany(host => host.Values).Concat(values.IsDefault ? [] : values);
+        if (step.Credentials.Any(use => use.SealedValue is not null) && outputs.Any(output => SecretPlaceholder.IsInText(output.Value)))
+            return $"An output contains the reserved text {SecretPlaceholder.VariablePrefix}.";
         var connector = StepConnectorRegistry.GetForStep(step);
         var commands = new[] { template.Command, template.Rollback }.OfType<StepCommand>().ToList();
         var problem = (hosts.IsDefaultOrEmpty ? [[]] : hosts.Select(h => h.Values))

@@ -50,5 +50,5 @@ internal static class WrittenRollbackBuilder
     }
 
     private static StepCredential ToStepCredential(CredentialUse use) =>
-        new(use.Id, use.Env, TimeSpan.FromSeconds(use.TtlSeconds)) { PathEnv = use.PathEnv };
+        new(use.Id, use.Env, TimeSpan.FromSeconds(use.TtlSeconds)) { PathEnv = use.PathEnv, SealedValue = use.SealedValue };
 }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Schema;
@@ -44,6 +45,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsedRunbookResolver usable
         };
         return composed with
         {
+            Inputs = [.. outer.Inputs.Select(input => SecretInputDetector.InheritSecrecy(input, _arguments))],
             Arguments = [.. _arguments],
             Values = [.. _values],
             Uses = [.. _uses],

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Cavra.Actors.CommandAnalysis.Code;
 
 namespace Cavra.Actors.Runbooks.Inputs.Places;
@@ -7,6 +8,8 @@ namespace Cavra.Actors.Runbooks.Inputs.Places;
 /// <param name="argumentIndex">The index of the argument that contains the template.</param>
 internal sealed class TemplateOccurrence(string name, int argumentIndex)
 {
+    private const string QuotingSample = "a '\"\\$`/&=\n";
+
     private readonly List<Func<string, string>> _quotingRules = [];
 
     public string Name { get; } = name;
@@ -18,6 +21,18 @@ internal sealed class TemplateOccurrence(string name, int argumentIndex)
 
     /// <summary>The reason that a value could run as code in this position, or null if the position is safe.</summary>
     public string? Problem { get; private set; }
+
+    /// <summary>Identifies the form in which a secret is needed here. Positions that quote it in the same way have the same key.</summary>
+    public string SecretKey
+    {
+        get
+        {
+            if (_quotingRules.Count == 0)
+                return Name;
+            var hash = SHA256.HashData(Encoding.UTF8.GetBytes(QuoteValue(QuotingSample)));
+            return string.Create(CultureInfo.InvariantCulture, $"{_quotingRules.Count}{Convert.ToHexStringLower(hash, 0, 3)}_{Name}");
+        }
+    }
 
     /// <summary>Adds the quoting rule of another interpreter. Add rules from the outermost interpreter to the innermost.</summary>
     public void AddQuotingRule(Func<string, string> rule) => _quotingRules.Add(rule);

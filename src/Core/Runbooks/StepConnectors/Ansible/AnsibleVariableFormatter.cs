@@ -1,5 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
@@ -29,8 +30,8 @@ internal static partial class AnsibleVariableFormatter
     /// <summary>Builds the content of an <c>--extra-vars</c> file from <c>NAME=TEXT</c> or a JSON object.</summary>
     public static string BuildExtraVarsFile(string variable)
     {
-        if (variable[0] != '{')
-            return $"{{{QuoteString(variable[..variable.IndexOf('=', StringComparison.Ordinal)])}: {FormatLiteralString(variable[(variable.IndexOf('=', StringComparison.Ordinal) + 1)..])}}}\n";
+        if (variable[0] != '{' && variable.Split('=', 2) is [var name, var text])
+            return $"{{{QuoteString(name)}: {FormatVariableText(text)}}}\n";
         using var document = JsonDocument.Parse(variable);
         var yaml = new StringBuilder();
         AppendJsonAsYaml(yaml, document.RootElement);
@@ -82,6 +83,16 @@ internal static partial class AnsibleVariableFormatter
         }
     }
 
+    /// <summary>A secret input is looked up in the environment. The text around it is encoded, so that it cannot become an expression.</summary>
+    private static string FormatVariableText(string text)
+    {
+        if (!SecretPlaceholder.IsInText(text))
+            return FormatLiteralString(text);
+        var pieces = SecretPlaceholder.ConvertPieces(
+            text, literal => $"'{Convert.ToBase64String(Encoding.UTF8.GetBytes(literal))}' | b64decode", variable => $"lookup('env', '{variable}')");
+        return QuoteString($"{{{{ [{string.Join(", ", pieces)}] | join | string }}}}");
+    }
+
     private static void AppendJsonAsYaml(StringBuilder yaml, JsonElement value)
     {
         switch (value.ValueKind)
@@ -97,7 +108,7 @@ internal static partial class AnsibleVariableFormatter
                 AppendCollection(yaml, '[', value.EnumerateArray(), ']', item => AppendJsonAsYaml(yaml, item));
                 break;
             case JsonValueKind.String:
-                yaml.Append(FormatLiteralString(value.GetString()!));
+                yaml.Append(FormatVariableText(value.GetString()!));
                 break;
             default:
                 yaml.Append(value.GetRawText());

@@ -88,5 +88,8 @@ public sealed class SqlConnector : RemoteClientConnector
             );
     }
 
+    /// <inheritdoc/>
+    protected override string EncodeSecret(string[] arguments, int index, string value) => SqlStepRequest.EscapeParameterValue(value);
+
     private static string TruncateForDisplay(SqlStatement statement) => statement.Text.Length > 60 ? statement.Text[..60] + "..." : statement.Text;
 }
