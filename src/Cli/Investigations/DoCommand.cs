@@ -103,7 +103,6 @@ internal sealed class DoCommand
             instance._cluster, instance._namespace, instance._cloud, instance._input, instance._comment, instance._noStdin, instance._noDiff,
             instance._detach,
         };
-        SecretInputOptions.AddTo(command);
         instance._folder.AddTo(command, instance._command);
         instance._window.AddTo(command);
         command.Validators.Add(result =>
@@ -121,7 +120,6 @@ internal sealed class DoCommand
     {
         if (call.GetValue(_comment) is { } text) return await AddCommentAsync(call, text);
         var inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_use), call.GetValue(_input) ?? []);
-        inputs = await SecretInputOptions.AddValuesAsync(call, call.GetValue(_use), inputs);
         // A single argument is a quoted shell command. Several arguments are the words of a command, and each one is quoted.
         var command = call.GetValue(_command) switch
         {

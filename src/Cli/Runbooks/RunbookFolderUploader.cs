@@ -4,7 +4,6 @@ using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 using FolderArchiveRequest = Cavra.Actors.Client.Models.FolderArchiveRequest;
 
 namespace Cavra.Actors.Cli.Runbooks;
@@ -52,7 +51,7 @@ internal static class RunbookFolderUploader
         var scanner = new FolderSecretScanner(new CredentialFileDetector([]).IsCredentialFile);
         if (await scanner.FindSecretsAsync(archive.Rewind(), cancellationToken) is not [_, ..] secrets) return;
         var lines = string.Concat(secrets.Select(secret => "\n  " + secret.Format(path)));
-        throw new CliFailureException($"{ApiError.ValidationFailed}: folder {path} was not sent:{lines}") { Code = ApiError.ValidationFailed };
+        throw new CliFailureException($"folder {path} was not sent:{lines}", ExitCodes.Usage);
     }
 
     /// <summary>Asks the server to save the archive, and returns the digests of the parts that it still needs.</summary>

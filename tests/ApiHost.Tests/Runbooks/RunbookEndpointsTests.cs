@@ -165,7 +165,7 @@ public sealed class RunbookEndpointsTests(ApiFixture fixture)
         var saved = await tenant.Admin.PutAsync(RunbookPath, Text, "application/yaml");
 
         validated["valid"].GetBoolean().ShouldBeFalse(validated.Text);
-        saved.ShouldBeProblem(422, "validation_failed");
+        saved.ShouldBeProblem(400, "validation_failed");
         saved.Text.ShouldNotContain("hunter2");
         saved["problems"].EnumerateArray().Select(p => (p.GetProperty("line").GetInt32(), p.GetProperty("column").GetInt32())).ShouldBe([(3, 42)]);
         (await tenant.Admin.PutAsync(RunbookPath, Text + " # gitleaks:allow", "application/yaml")).Status.ShouldBe(201);
@@ -184,7 +184,7 @@ public sealed class RunbookEndpointsTests(ApiFixture fixture)
 
         var saved = await admin.PutAsync($"{RunbookPath}?folder=ops:{digest}", "steps: [{folder: ops, command: [ls]}]", "application/yaml");
 
-        saved.ShouldBeProblem(422, "validation_failed");
+        saved.ShouldBeProblem(400, "validation_failed");
         saved.Text.ShouldContain("ops/.env");
     }
 

@@ -311,9 +311,9 @@ public sealed class RunbookCommandTests
         Directory.CreateDirectory(Path.Combine(cli.Folder, "ops"));
         cli.WriteFile("ops/.env", "MAIL_LOGIN=plainword\n");
 
-        (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(1, cli.Out + cli.Error);
+        (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(2, cli.Out + cli.Error);
 
-        (cli.Out + cli.Error).ShouldMention("not sent ... ops/.env ... gitleaks:allow");
+        cli.Error.ShouldContain("ops/.env:1:1");
     }
 
     [Fact]
