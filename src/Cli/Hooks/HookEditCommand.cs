@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 
@@ -14,6 +15,8 @@ internal sealed class HookEditCommand() : ResourceEditCommand<Hook>(HookCommands
         HelpName = "NAME",
     };
 
+    private IReadOnlyDictionary<string, ApiValue>? _secrets;
+
     protected override string[] ReadOnlyFields => ["hook_id", "path", "owner", "waiting"];
 
     protected override string[] CompoundOptions => ["--file"];
@@ -27,7 +30,7 @@ internal sealed class HookEditCommand() : ResourceEditCommand<Hook>(HookCommands
     protected override string? FindFieldName(string option) => option switch
     {
         "--profile" => "environment_profile",
-        "--input" => "inputs",
+        "--input" or SecretInputOptions.TypedName or SecretInputOptions.FileName => "inputs",
         "--cancel-on-resolved" => "on_resolved",
         _ => null,
     };
@@ -60,8 +63,16 @@ internal sealed class HookEditCommand() : ResourceEditCommand<Hook>(HookCommands
         Option<string> { Name: "--file" } file => SetFields(await HookAddCommand.ReadHookDefinitionAsync(call, call.GetValue(file)!)),
         Option<string[]> { Name: "--when" } conditions => SetConditions(call, ParseEntries(call, conditions)),
         Option<bool> { Name: "--cancel-on-resolved" } cancel => SetField(call, option, call.GetValue(cancel) ? "cancel" : "note"),
+        { Name: SecretInputOptions.TypedName or SecretInputOptions.FileName } => await ReadSecretsAsync(call, option, stored),
         _ => await base.ReadChangeAsync(call, option, stored),
     };
+
+    private async Task<Action<ResourceSettings>> ReadSecretsAsync(ApiCommandContext call, Option option, Hook stored)
+    {
+        var rule = stored.Rules.FirstOrDefault(rule => rule.Name == (call.GetValue(_rule) ?? rule.Name));
+        _secrets ??= await SecretInputOptions.AddValuesAsync(call, call.Parsed.GetValue<string>("--runbook") ?? rule?.Runbook, []);
+        return SetEntries(call, option, [.. _secrets.Select(input => (input.Key, input.Value))]);
+    }
 
     protected override Task<int> CompleteAsync(ApiCommandContext call, Hook saved, Hook former) =>
         Task.FromResult(call.Printer.PrintResponse(saved, () => HookCommands.PrintSavedHook(call, new(saved.Json))));

@@ -34,7 +34,7 @@ internal static class SecretInputOptions
         var files = SecretValueReader.ParseFileOptions(call.Parsed.GetValue<string[]>(FileName) ?? []);
         if (typed.Length + files.Count == 0)
             return values;
-        if (runbook is null)
+        if (string.IsNullOrEmpty(runbook))
             throw CreateError($"name the runbook to use {TypedName} or {FileName}.");
 
         // Any other input would show the value. A wrong name may be the value itself, so the message does not repeat it.
