@@ -1,6 +1,5 @@
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
-using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Queries;

@@ -1,12 +1,10 @@
 using System.Formats.Tar;
-using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Sessions;
 using static Cavra.Actors.Presets.TeamPlanFixture;
 
 namespace Cavra.Actors.Presets;

@@ -151,7 +151,8 @@ public sealed class PrintedSearchTests : IDisposable
     private static async Task<(int ExitCode, string Error)> CheckAsync(PlannedStep step)
     {
         var script = SearchCheckScript.Build(new(step, step.Command, step.Hosts[0], "nonce")) ?? ":";
-        using var shell = Process.Start(new ProcessStartInfo("/bin/sh") { RedirectStandardInput = true, RedirectStandardError = true })!;
+        var start = new ProcessStartInfo("/bin/sh") { RedirectStandardInput = true, RedirectStandardError = true, UseShellExecute = false };
+        using var shell = Process.Start(start)!;
         await shell.StandardInput.WriteAsync(script);
         shell.StandardInput.Close();
         var error = await shell.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);

@@ -19,7 +19,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 /// <summary>The endpoints that list, get, save and validate runbooks.</summary>
 internal sealed class RunbookEndpoints(
-    IGrainFactory grains, ISourceDirectory sources, IInputFileStore files, AccessMapProvider access, FolderIndexLoader folders)
+    IGrainFactory grains, ISourceDirectory sources, IInputFileStore files, AccessMapProvider access, FolderIndexLoader scripts)
 {
     public static readonly Refusal NotFound = Refusal.Create(ApiError.RunbookNotFound, "The runbook or version was not found.");
 
@@ -149,7 +149,7 @@ internal sealed class RunbookEndpoints(
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
         var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
         var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        var scriptWarnings = await folders.ListWarningsAsync(tenant, document, context.RequestAborted);
+        var scriptWarnings = await scripts.ListWarningsAsync(tenant, document, context.RequestAborted);
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
         return new RunbookVersion
         {
@@ -213,7 +213,7 @@ internal sealed class RunbookEndpoints(
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
         var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
-        warnings.AddRange(await folders.ListWarningsAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, document, context.RequestAborted));
+        warnings.AddRange(await scripts.ListWarningsAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, document, context.RequestAborted));
         var decisions = document.FollowsAuthor && !reply.Unchanged && RunbookLoader.LoadStored(document.CanonicalJson).Runbook is { } runbook
             ? AuthorDecisions.Describe(runbook)
             : [];

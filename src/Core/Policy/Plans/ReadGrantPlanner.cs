@@ -1,5 +1,4 @@
 using Cavra.Actors.Access;
-using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Digests;
 using Cavra.Actors.Grants;
