@@ -65,7 +65,7 @@ internal static partial class ApprovalRequestPrinter
     {
         if (scope.Runs is { Exists: true } runs)
             printer.PrintWrapped($"asks for {Grants.GrantedRuns.FormatPeriod((int)runs.Seconds)} of {scope.Summary}. This covers commands, not a diff.", "  ");
-        else if (scope.Exists) printer.PrintWrapped($"also asks for one hour of {scope.Summary}. Known credential files still ask, but these reads can expose any other secret that the account can read, and `grep -l` can test guesses about any file. To grant it, choose it when asked, or add --for 1h.", "  ");
+        else if (scope.Exists) printer.PrintWrapped($"also asks for one hour of {scope.Summary}. Known credential files still ask, but these reads can expose any other secret that the account can read, and `grep -l` can test guesses about any file. A vote grants it only with --for, or if you choose it when asked.", "  ");
     }
 
     /// <summary>Prints the request in full, never truncated, because this is what the approver agrees to.</summary>

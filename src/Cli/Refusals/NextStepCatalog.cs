@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Wire;
 using static Cavra.Actors.Wire.ApiError;
 
@@ -14,6 +15,8 @@ internal static class NextStepCatalog
         ([Forbidden], r => [UseOwnInvestigation(r) ?? (r.IsDevelopment ? RetryAs(r, "all_roles") : r.Suggest("To see your roles", "whoami"))]),
         ([SelfApproval, NotEligible], r => [AskAnother(r, "approver")]),
         ([AccessDenied], r => [r.Suggest("To see each group's access", "access list")]),
+        ([OutputPrivate], r => [r.IsDevelopment ? RetryAs(r, "auditor") : r.Retry("Ask the run's requester or an auditor to run")]),
+        ([RestoreUnconfirmed], r => [r.SuggestLocal("To review and confirm the restore, run this as root on the server", "restore", "--confirm")]),
         ([SecondAdminRequired], r => [AcceptAccessProposal(r)]),
         ([ConfirmationRequired], r => [r.Retry("If the link expires, get a new one with")]),
         ([SelfConfirm], r => [AskAnother(r, "admin")]),
@@ -211,9 +214,15 @@ internal static class NextStepCatalog
         return step with { Command = step.Command + " < FILE" };
     }
 
-    private static NextStep AddInputs(RefusedCommand r) => r.FindOption("--input") is not null && r.Cause.Kind == CauseKinds.MissingInputs
-        ? r.Retry("Replace VALUE in", [.. r.Cause.Names.SelectMany(name => new[] { "--input", name + "=VALUE" })])
-        : ShowRunbook(r);
+    private static NextStep AddInputs(RefusedCommand r)
+    {
+        if (r.FindOption("--input") is null || r.Cause.Kind != CauseKinds.MissingInputs)
+            return ShowRunbook(r);
+        var secrets = r.Cause.Names.Where(name => r.FindOption("--secret-file") is not null && SecretInputDetector.IsSecretLikeName(name)).ToList();
+        var options = r.Cause.Names
+            .SelectMany(string[] (name) => secrets.Contains(name) ? ["--secret-file", name + "=FILE"] : ["--input", name + "=VALUE"]);
+        return r.Retry(secrets.Count == 0 ? "Replace VALUE in" : "Replace the words in capitals in", [.. options]);
+    }
 
     private static NextStep[] AddRollback(RefusedCommand r)
     {

@@ -25,7 +25,7 @@ internal static class RunListCommand
         };
         var command = new Command("list", "List runs, newest first") { limit, changes };
         foreach (var (option, _) in filters) command.Add(option);
-        return command.WithApiHandler(context, "operator", async call =>
+        return command.WithApiHandler(context, "viewer", async call =>
         {
             var query = new ExecutionsGetOptions { Limit = call.GetValue(limit), Changes = call.GetValue(changes) ? true : null };
             foreach (var (option, apply) in filters)

@@ -3,6 +3,7 @@ using Cavra.Actors.Client;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
+using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
@@ -32,6 +33,9 @@ internal sealed class RunUpgradeChecker(
             ? AdHocRunbookBuilder.BuildRunbook(ReadCommand(run.Inputs), out _, (int)clusterFormat)
             : RunbookLoader.LoadStored(stored.Runbook.ToJsonString()).Runbook;
         var inputs = isCommand ? ImmutableSortedDictionary<string, string>.Empty : PlannerInputConverter.ReadInputs(run.Inputs);
+        // The server does not return a secret's value, and policy decides on a stand-in anyway.
+        foreach (var name in SecretInputDetector.ListSealedInputs(runbook?.Inputs ?? []).Where(name => run.Inputs[name].Text == "***"))
+            inputs = inputs.SetItem(name, "\"stand-in\"");
         var folders = runbook is null ? null : await scripts.FindFoldersAsync(runbook, run, cancellationToken);
         if (runbook is null || planner.PlanRun(runbook, run, inputs, folders).Plan is not { } plan)
             return [UpgradeFinding.CreateUnchecked($"the run cannot be planned again from what the server has recorded. {Advice}")];

@@ -17,6 +17,7 @@ public sealed class PrivateOutputPlanTests
     [InlineData("sudo cp /srv/licence /dev/stdout")]
     [InlineData("sudo sed s/a/b/ /srv/licence")]
     [InlineData("sudo nginx -T")]
+    [InlineData("sudo \"$(cat /srv/tool)\" /srv/licence")]
     [InlineData("sudo git -C /etc show HEAD")]
     [InlineData("sudo docker logs start")]
     [InlineData("grep RELAY /srv/shop/.env")]
@@ -38,6 +39,8 @@ public sealed class PrivateOutputPlanTests
     [InlineData("sudo sed -i s/a/b/ /etc/nginx/nginx.conf && sudo nginx -t && sudo systemctl reload nginx")]
     [InlineData("echo on | sudo tee /etc/app.conf")]
     [InlineData("sudo apt-get install -y jq")]
+    [InlineData(". \"$HOME/lib.sh\"; sudo service web restart")]
+    [InlineData("sudo find /var/log -name '*.gz' -delete")]
     [InlineData("cd /srv/shop && sudo git pull && sudo docker compose up -d")]
     [InlineData("chmod 600 /srv/shop/.env")]
     [InlineData("sed -i s/a/b/ /srv/shop/.env")]
@@ -70,6 +73,19 @@ public sealed class PrivateOutputPlanTests
         var dump = $"{{hosts: web-1, command: [pg_dump, -f, dump], irreversible: true{keep}}}";
 
         Plan([dump, "{hosts: web-1, command: [gzip, dump], keep: [dump.gz], irreversible: true}"])[^1].HasPrivateFiles.ShouldBe(isPrivate);
+    }
+
+    [Theory]
+    [InlineData("sudo cat /etc/shop-release", true)]
+    [InlineData("cut -d= -f2 /srv/shop/.env", false)]
+    public void SharedVariable_FromAPrivateRead_IsMaskedOrPrintedPrivately(string read, bool showsValue)
+    {
+        string[] commands = [$"V=$({read})", "echo $V"];
+
+        var later = Plan([.. commands.Select(command => TeamPlanFixture.FormatScriptStep(command, "hosts: web-1, terminal: t"))])[^1];
+
+        later.Privacy.ShouldNotBeNull().ShowsValues.ShouldBe(showsValue);
+        later.HasPrivateOutput.ShouldBe(showsValue);
     }
 
     private static string CreateStep(string command) =>

@@ -15,7 +15,7 @@ public static class PrivateOutput
     public static Refusal FileRefusal { get; } = Refusal.Create(ApiError.OutputPrivate, $"This file is private. Only {Readers} can download it.");
 
     public static Refusal EvidenceRefusal { get; } =
-        Refusal.Create(ApiError.OutputPrivate, $"This run has private output. Only {Readers} can export its evidence.");
+        Refusal.Create(ApiError.OutputPrivate, "This run has private output. Ask its requester or an auditor to export the evidence.");
 
     /// <summary>Returns whether the stored payload of an output event is private. Quotes in the output itself are escaped.</summary>
     public static bool IsInPayload(string payload) => payload.Contains("\"is_private\":true", StringComparison.Ordinal);

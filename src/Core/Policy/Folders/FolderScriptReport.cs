@@ -64,6 +64,7 @@ public static class FolderScriptReport
         };
 
         // In a script's name, a template that remains stands for any text.
-        string GetValue(string name) => runbook.Inputs.FirstOrDefault(input => input.Name == name)?.Default ?? InputTemplateParser.FormatTemplate(name);
+        string GetValue(string name) =>
+            runbook.Inputs.FirstOrDefault(input => input.Name == name)?.Default ?? InputTemplateParser.FormatTemplate(name);
     }
 }

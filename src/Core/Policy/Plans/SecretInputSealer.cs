@@ -53,7 +53,8 @@ internal sealed class SecretInputSealer(CompileRequest request, Runbook runbook,
             .Where(name => request.InputsJson.ContainsKey(name) || CanMask(inputs.Values[name]))
             .ToList();
         if (given.FindAll(name => !CanMask(inputs.Values[name])) is [_, ..] tooShort)
-            return AddProblems(inputs, tooShort, $"is secret, so it must have at least {MinLength} characters to be masked in output.");
+            return AddProblems(inputs, tooShort,
+                $"is secret, so it must have at least {MinLength} characters to be masked in output. If it is public, add `secret: false` to the input.");
         var secrets = SecretInputDetector.AddArguments(given, runbook.Arguments);
         if (SecretInputRules.FindMisuses(runbook, secrets).FirstOrDefault() is { } misuse)
             return AddProblems(inputs, [misuse.Name], $"cannot be kept secret in this runbook: {misuse.Message}");

@@ -23,6 +23,7 @@ public static class PrivacyPlanner
         var carried = new HashSet<string>(StringComparer.Ordinal);
         var isProd = EnvironmentProfileCatalog.GetRules(request.Profile).Environment == TargetEnvironment.Prod;
         var hasUnkeptData = false;
+        var hasCredentials = false;
         for (var index = 0; index < steps.Count; index++)
         {
             var (step, source) = steps[index];
@@ -31,7 +32,7 @@ public static class PrivacyPlanner
             if (step is not { Omitted: null, IsDryRun: false, Undo: null, Database: null, Ask: null })
                 continue;
             if (step.Action is StepAction.Run && StepConnectorRegistry.GetForStep(step).SupportsScripts)
-                step = MarkValues(request, step, step.Terminal is null ? new(StringComparer.Ordinal) : carried);
+                step = MarkValues(request, step, step.Terminal is null ? new(StringComparer.Ordinal) : carried, ref hasCredentials);
             var folder = StepFolder.FindArchive(step) is { } archive ? request.Folders?.GetValueOrDefault(archive.Sha256) : null;
             var rules = ListRules(request, step, folder);
             var mayHideSudo = !step.AllHosts.IsEmpty && folder is { MayHideSudo: true };
@@ -118,29 +119,36 @@ public static class PrivacyPlanner
     private static bool HasOnlyOwnValues(PlannedStep step, Actor requester) =>
         step.Terminal is not { Suppliers.IsDefault: false } terminal || terminal.Suppliers.All(supplier => supplier.Person == requester.Person);
 
-    private static PlannedStep MarkValues(CompileRequest request, PlannedStep step, HashSet<string> privateNames)
+    /// <param name="hasCredentials">Whether a step so far has taken in the values of a credential file.</param>
+    private static PlannedStep MarkValues(CompileRequest request, PlannedStep step, HashSet<string> privateNames, ref bool hasCredentials)
     {
         if (request.Runbook.RunbookId == AdHocCommand.RunbookId)
             privateNames.UnionWith(PrivateValues.ListReceived(step).Where(PrivateValues.IsHidden).Select(variable => variable.Name));
         var mayReceive = step.HasOutsideState && privateNames.Count > 0;
-        var sites = SelectSites(step.Command, PolicyQuestion.ForStep);
-        var rollbackSites = step.Rollback is { Automatic: false, Ask: null } rollback
-            ? SelectSites(rollback.Command, PolicyQuestion.ForRollback)
-            : [];
+        var sharesVariables = step.Terminal is not null;
+        var sites = SelectSites(request, step, isRollback: false, privateNames, sharesVariables);
+        var rollbackSites = SelectSites(request, step, isRollback: true, privateNames, sharesVariables);
         if (!mayReceive && sites.IsEmpty && rollbackSites.IsEmpty)
             return step;
-        // A mask would corrupt what the step's author passes on.
-        var showsValues = !step.Outputs.IsDefaultOrEmpty || !step.Keep.IsDefaultOrEmpty;
-        return step with { Privacy = new() { Sites = sites, RollbackSites = rollbackSites, ShowsValues = showsValues } };
 
-        ImmutableArray<int> SelectSites(StepCommand command, Func<PlannedStep, EnvironmentProfile, PolicyQuestion?> createQuestion)
-        {
-            var script = ValueSiteFinder.GetScript(command);
-            var found = ValueSiteFinder.Find(script);
-            if (found.IsEmpty)
-                return [];
-            var selector = new PrivateSiteSelector(request, createQuestion(step, request.Profile)!, privateNames, step.Terminal is not null);
-            return selector.Select(script, found);
-        }
+        // A mask would corrupt what the step's author passes on. Of a runbook's values, only credentials are hidden from its requester too.
+        var isRunbook = request.Runbook.RunbookId is not (AdHocCommand.RunbookId or PlannedUndo.RunbookId);
+        hasCredentials |= !SelectSites(request, step, isRollback: false, [], sharesVariables: false).IsEmpty
+            || !SelectSites(request, step, isRollback: true, [], sharesVariables: false).IsEmpty;
+        var showsValues = !step.Outputs.IsDefaultOrEmpty || !step.Keep.IsDefaultOrEmpty || (isRunbook && !hasCredentials);
+        return step with { Privacy = new() { Sites = sites, RollbackSites = rollbackSites, ShowsValues = showsValues } };
+    }
+
+    private static ImmutableArray<int> SelectSites(
+        CompileRequest request, PlannedStep step, bool isRollback, HashSet<string> privateNames, bool sharesVariables)
+    {
+        if (isRollback && step.Rollback is not { Automatic: false, Ask: null })
+            return [];
+        var script = ValueSiteFinder.GetScript(isRollback ? step.Rollback!.Command : step.Command);
+        var found = ValueSiteFinder.Find(script);
+        if (found.IsEmpty)
+            return [];
+        var question = isRollback ? PolicyQuestion.ForRollback(step, request.Profile)! : PolicyQuestion.ForStep(step, request.Profile);
+        return new PrivateSiteSelector(request, question, privateNames, sharesVariables).Select(script, found);
     }
 }

@@ -21,14 +21,16 @@ internal sealed class PrivateOutputRule(PolicyQuestion question, PolicyData data
         """);
 
     // These report only what they did. Colleagues need such messages to understand a failed change.
-    private static readonly FrozenSet<string> QuietPrograms = WordSet.FromText(
-        "chgrp chmod chown cp exit install kill killall ln mkdir mv pkill reboot rm rmdir sleep sync tee touch truncate umask");
+    private static readonly FrozenSet<string> QuietPrograms = WordSet.FromText("""
+        chgrp chmod chown cp exit groupadd groupdel install kill killall ln mkdir mv pkill reboot rm rmdir sleep sync tee touch truncate umask useradd
+        userdel usermod
+        """);
 
     private static readonly FrozenSet<string> Managers = WordSet.FromText("apt apt-get dnf docker docker-compose git podman service systemctl yum");
 
     private static readonly FrozenSet<string> QuietVerbs = WordSet.FromText("""
-        autoremove checkout clone daemon-reload disable down enable fetch install prune pull reload reload-or-restart remove reset restart start stop
-        switch try-restart up update upgrade
+        autoremove checkout clone daemon-reload disable down enable fetch install is-active is-enabled prune pull reload reload-or-restart remove reset
+        restart start stop switch try-restart up update upgrade
         """);
 
     private static readonly FrozenSet<string> ContainerClients = WordSet.FromText("docker docker-compose kubectl oc podman");
@@ -84,6 +86,7 @@ internal sealed class PrivateOutputRule(PolicyQuestion question, PolicyData data
         return command.Program switch
         {
             "sed" => command.Arguments.Any(word => word.Text is ['-', 'i', ..] or "-Ei" or "-ri" or "--in-place"),
+            "find" => HasArgument(command, "-delete") && !HasArgument(command, "-print", "-print0", "-printf", "-ls"),
             "nginx" => HasArgument(command, "-t", "-s") && !HasArgument(command, "-T"),
             _ => QuietPrograms.Contains(command.Program),
         };
@@ -93,12 +96,14 @@ internal sealed class PrivateOutputRule(PolicyQuestion question, PolicyData data
     {
         if (!UsesPrivileges)
             return false;
-        if (facts.Opaque.Count > 0)
-            return true;
         if (!IsPrivileged(question, data))
-            return facts.Commands.Where(SwitchesUser).Any(command => !IsQuiet(command));
+        {
+            var hasComputedProgram = facts.Opaque.Any(part => part.Kind == OpaqueCommandKinds.DynamicProgram);
+            return hasComputedProgram || facts.Commands.Where(SwitchesUser).Any(command => !IsQuiet(command));
+        }
+
         var paths = new ScriptPathResolver(question.Command, facts, question.WorkingDirectory, question.IsOnHosts);
-        return !facts.Commands.All(IsQuiet) || paths.ListRedirectedInputs().Any();
+        return facts.Opaque.Count > 0 || !facts.Commands.All(IsQuiet) || paths.ListRedirectedInputs().Any();
     }
 
     private bool EntersPrivateStore(AnalyzedCommand command) => SensitiveReadRule.DatabaseClients.Contains(command.Program)
