@@ -20,7 +20,7 @@ public sealed partial class GuideCommandTests(DefaultInstallationFixture fixture
         "evidence verify evidence-42.zip --key", "run files 42",
         "runbook import site.yml", "runbook import awx.json", "break-glass", "approve 42 --step 5 --as admin",
         "run start rb-host-health", "run start rb-shop-backup", "schedule add check-web", "edit", "cp", "do --hosts web-1", "do --at 02:00 --hosts web-1",
-        "grant request", "approve 57",
+        "grant request", "approve 57", "run start rb-rotate",
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-guide-").FullName;
