@@ -36,7 +36,7 @@ internal static class SqlErrorReporter
     {
         PostgresException { SqlState: ['4', '2', ..], Position: > 0, Where: null } parsed => "ERROR:  " + parsed.MessageText,
         PostgresException { SqlState: ['2', '3', ..], TableName: not null, Where: null } violated => "ERROR:  " + violated.MessageText,
-        MySqlException { Number: 1052 or 1054 or 1142 or 1143 or 1146 } => "ERROR:  " + error.Message,
+        MySqlException { Number: 1052 or 1054 or 1064 or 1142 or 1143 or 1146 } => "ERROR:  " + error.Message,
         _ => null,
     };
 

@@ -16,17 +16,19 @@ public sealed class RestrictedResultTests(DatabaseInstallationFixture fixture)
 
         foreach (var reader in new[] { "operator", "approver", "auditor" })
             (await fixture.RunAsync("run", "result", $"{run}", "--as", reader)).ShouldMatch($"(?s){Planted}.*NOTICE.*{Planted}.*ERROR.*{Planted}");
-        foreach (var outsider in new[] { "viewer", "admin", "approver2" })
-            (await fixture.RunFailingAsync("run", "result", $"{run}", "--as", outsider)).ShouldContain("Only the groups");
+        (await fixture.RunFailingAsync("run", "result", $"{run}", "--as", "approver2")).ShouldContain("Only the groups");
+        foreach (var outsider in new[] { "viewer", "admin" })
+            (await fixture.RunFailingAsync("run", "result", $"{run}", "--as", outsider)).ShouldContain("not_found");
         (await CallToolAsync("operator", "get_sql_result", new { run })).ShouldContain(Planted);
-        (await CallToolAsync("viewer", "get_sql_result", new { run })).ShouldContain("database_forbidden");
+        (await CallToolAsync("viewer", "get_sql_result", new { run })).ShouldContain("not_found");
         await AssertAbsentFromRoutesAsync(run);
         await AssertAbsentFromCopiesAsync(run);
 
         await fixture.RunAsync("db", "edit", "payroll", "--group", "viewer");
 
-        foreach (var formerOrLaterMember in new[] { "operator", "viewer" })
-            (await fixture.RunFailingAsync("run", "result", $"{run}", "--as", formerOrLaterMember)).ShouldContain("Only the groups");
+        (await fixture.RunFailingAsync("run", "result", $"{run}", "--as", "operator")).ShouldContain("Only the groups");
+        (await CallToolAsync("operator", "get_sql_result", new { run })).ShouldContain("database_forbidden");
+        (await fixture.RunFailingAsync("run", "result", $"{run}", "--as", "viewer")).ShouldContain("not_found");
         (await fixture.RunFailingAsync("sql", "payroll", "SELECT 1", "-t", "PAY-2")).ShouldContain("Only these groups");
         (await CallToolAsync("operator", "run_sql", new { database = "payroll", sql = "SELECT 1", reason = "test" })).ShouldContain("database_forbidden");
     }

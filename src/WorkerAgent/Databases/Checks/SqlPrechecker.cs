@@ -14,6 +14,9 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
     private bool _isPartial;
     private int _checkedStatements;
 
+    /// <summary>The database's message about the problem that was found, if it quotes no values.</summary>
+    internal string? MessageWithoutValues { get; private set; }
+
     /// <summary>Checks the later steps of the run, and fails if one of them would.</summary>
     internal async Task<StepExecutionResult> CheckAsync(CancellationToken cancellationToken)
     {
@@ -143,6 +146,7 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
 
     private string Report(SqlProblem problem, DatabaseLogin login)
     {
+        MessageWithoutValues = problem.Error is null ? null : SqlErrorReporter.FindMessageWithoutValues(problem.Error);
         var reason = problem.Error is { } error ? SqlErrorReporter.Report(error, context.Results).Detail : problem.Description;
         if (problem.Operation is not { } operation)
             return $"{reason}";

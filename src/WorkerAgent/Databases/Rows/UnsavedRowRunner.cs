@@ -68,8 +68,7 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
     {
         // On MySQL, a rollback may not remove the effects of a trial.
         var isCountable = context.Database.IsPostgres && obstacle != SlowChange;
-        if (_step.Planned!.IsDryRun && !context.Database.IsPostgres
-            && await new SqlPrechecker(context).FindFailureAsync([FindChange(_step)], cancellationToken) is { } failure)
+        if (_step.Planned!.IsDryRun && !context.Database.IsPostgres && await FindFailureAsync(cancellationToken) is { } failure)
             return failure;
         var (direct, tables) = isCountable ? await TryCountAsync(cancellationToken) : (null, []);
         if (context.Database.MaxRows is { } limit && direct > limit)
@@ -112,6 +111,16 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
     {
         var fields = line.Split(' ', 4);
         return new(fields[3], [.. fields[..3].Select(count => long.Parse(count, CultureInfo.InvariantCulture))]);
+    }
+
+    /// <summary>Prints the cause too, because the requester may not see a preview's result yet.</summary>
+    private async Task<StepExecutionResult?> FindFailureAsync(CancellationToken cancellationToken)
+    {
+        var checker = new SqlPrechecker(context);
+        var failure = await checker.FindFailureAsync([FindChange(_step)], cancellationToken);
+        if (failure is not null && checker.MessageWithoutValues is { } message)
+            await context.Invocation.WriteOutputAsync(context.Results.Secrets.MaskMessage(message) + "\n");
+        return failure;
     }
 
     private bool MayOverwrite(SqlStatement statement) => (context.Database.IsPostgres || MySqlRowScript.StartsLikeChange(statement.Text))
