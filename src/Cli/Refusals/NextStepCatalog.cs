@@ -220,7 +220,7 @@ internal static class NextStepCatalog
             return ShowRunbook(r);
         var secrets = r.Cause.Names.Where(name => r.FindOption("--secret-file") is not null && SecretInputDetector.IsSecretLikeName(name)).ToList();
         var options = r.Cause.Names
-            .SelectMany(string[] (name) => secrets.Contains(name) ? ["--secret-file", name + "=FILE"] : ["--input", name + "=VALUE"]);
+            .SelectMany(IEnumerable<string> (name) => secrets.Contains(name) ? ["--secret-file", name + "=FILE"] : ["--input", name + "=VALUE"]);
         return r.Retry(secrets.Count == 0 ? "Replace VALUE in" : "Replace the words in capitals in", [.. options]);
     }
 

@@ -107,6 +107,8 @@ public static class PrivacyPlanner
     {
         if (TargetCommandRules.IsUnprovenRead(step, request.Profile, request.Policy))
             return true;
+        if (step.AllHosts.IsEmpty)
+            return false;
 
         // No rule can mask what this prints, because the values of .env can be anywhere in it.
         var commands = PolicyQuestion.ForStep(step, request.Profile).AnalyzeCommand(request.Policy).Commands;
