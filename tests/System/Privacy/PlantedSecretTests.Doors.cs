@@ -41,7 +41,7 @@ public sealed partial class PlantedSecretTests
         {
             var responses = await sweeper.ReadAllAsync(outsider);
             responses.ForEach(response => AssertHasNoWord($"{outsider} {response.Route}", response.Text));
-            string.Concat(responses.Select(response => response.Text)).ShouldMention("narwhal-published");
+            responses.ShouldContain(response => response.Text.Contains("\"value\":\"narwhal-published\"", StringComparison.Ordinal));
             responses.ShouldContain(response => response.Text.Contains("output_private", StringComparison.Ordinal));
         }
 
@@ -59,9 +59,10 @@ public sealed partial class PlantedSecretTests
             hosts: web-1
             steps:
               - {command: {{Read}}}
-              - {command: '{{Read}} >&2; exit 3', shell: true, critical: true, irreversible: true, on_failure: fail}
+              - {command: '{{Read}} >&2; exit 3', shell: true, irreversible: true, on_failure: fail}
             """);
-        var run = await client.StartSessionAsync(_ticket, "rb-planted-failure", "prod-standard");
+        var start = new { runbook_id = "rb-planted-failure", ticket_id = _ticket, environment = "prod", validation_mode = "per_step" };
+        var run = (long)(await _site.SendAsync("operator", "POST executions", start))["session_id"]!;
         await client.WaitUntilSettledAsync(run);
         await client.ApproveStepAsync(run, 1);
         await Poller.UntilAsync(async () => (await GetAsync("approver", $"approvals?session_id={run}")).Contains(Word, StringComparison.Ordinal));
@@ -80,9 +81,9 @@ public sealed partial class PlantedSecretTests
         await TypeAsync(0, "", "do", "--hosts", "web-1", Read);
         await TypeAsync($"{Read}\n", "shell", "web-1");
         await SendAndApproveAsync("operator", "commands", new { command = Read, hosts = new[] { "web-1" }, ticket_id = _ticket, wrapped = true });
-        await TypeAsync(0, "", "do", "--hosts", "web-1", "--folder", WriteFolder(), "./read.sh");
+        await TypeAsync(0, "", "do", "--hosts", "web-1", "--folder", WriteFolder(), "--no-rollback", "it only reads", "./read.sh");
 
-        await _site.SendAsync("admin", $"PUT accounts/{_ticket.ToLowerInvariant()}", new { owner = "operator" });
+        await _site.SendAsync("admin", $"PUT accounts/{_ticket.ToLowerInvariant()}", new { kind = "account", owner = "operator" });
         var account = await _site.SendAsync("admin", $"POST accounts/{_ticket.ToLowerInvariant()}/tokens", new { });
         using var http = _site.Installation.CreateClient();
         http.DefaultRequestHeaders.Add("Accept", "application/json, text/event-stream");
@@ -90,7 +91,7 @@ public sealed partial class PlantedSecretTests
         var call = new { jsonrpc = "2.0", id = 1, method = "tools/call", @params = new { name = "run_commands", arguments } };
         await ApproveUntilAsync(http.PostAsJsonAsync("/mcp", call));
         await ApproveUntilEndedAsync();
-        http.DefaultRequestHeaders.Authorization = new("Bearer", $"{account["token"]}");
+        http.DefaultRequestHeaders.Authorization = new("Bearer", $"{account["secret"]}");
         using var response = await http.PostAsJsonAsync("/api/v1/commands", new { command = Read, hosts = new[] { "web-1" }, ticket_id = _ticket });
         response.EnsureSuccessStatusCode();
         await ApproveUntilEndedAsync();
@@ -104,10 +105,11 @@ public sealed partial class PlantedSecretTests
             ["rb-door-yaml.yaml"] = """
                 hosts: web-1
                 steps:
-                  - {command: 'cat licence; echo narwhal-published', shell: true, become: root, cwd: /srv/shop, keep: [licence],
+                  - {id: read, command: 'cat licence; echo narwhal-published; install licence copy', shell: true, irreversible: true,
+                     become: root, cwd: /srv/shop, keep: [copy],
                      outputs: [{name: note, pattern: 'narwhal-\w+'}]}
                 """,
-            ["rb-door-page.md"] = $"---\nrunbook:\n  hosts: web-1\n---\n# Licence\n\n```sh\n{Read}\n```\n",
+            ["rb-door-page.md"] = $"---\nrunbook: {{id: rb-door-page, hosts: web-1}}\n---\n# Licence\n\n```sh\n{Read}\n```\n",
             ["rb-door-folder.yaml"] = $"hosts: web-1\nsteps: [{{command: [./read.sh], folder: {Path.GetFileName(WriteFolder())}, irreversible: true}}]\n",
         };
         foreach (var (file, text) in runbooks)
@@ -137,7 +139,12 @@ public sealed partial class PlantedSecretTests
     }
 
     private Task ApproveUntilEndedAsync() => ApproveUntilAsync(Poller.UntilAsync(async () =>
-        (await ListAsync($"executions?ticket_id={_ticket}")).TrueForAll(run => $"{run["state"]}" == "completed")));
+    {
+        var runs = await ListAsync($"executions?ticket_id={_ticket}");
+        runs.Where(run => $"{run["state"]}" is "failed" or "paused")
+            .Select(run => $"{run["runbook_id"]}: {run["detail"]} {run["failure"]}").ShouldBeEmpty();
+        return runs.TrueForAll(run => $"{run["state"]}" == "completed");
+    }));
 
     private async Task<RouteSweeper> CreateSweeperAsync(List<string> runs)
     {

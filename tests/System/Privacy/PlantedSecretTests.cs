@@ -63,7 +63,7 @@ public sealed partial class PlantedSecretTests : IClassFixture<PlantedSecretFixt
         var screen = await TypeAsync($"cd /srv/shop\ntouch a\n{string.Join('\n', reads)}\n:submit\n", "shell", "web-1");
 
         (await AssertUnseenAsync(searchesEvidence: false)).ShouldContain("narwhal-note");
-        screen.ShouldMention($"{Word}-licence ... {Word}-mail ... {Word}-ann");
+        screen.ShouldMatch($"(?s){Word}-licence.*{Word}-mail.*{Word}-ann");
     }
 
     [Fact]
