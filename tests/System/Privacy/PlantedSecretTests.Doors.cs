@@ -17,16 +17,16 @@ public sealed partial class PlantedSecretTests
         try
         {
             await ReadThroughTypedDoorsAsync();
-            await ReadThroughRunbooksAsync();
+            await ReadThroughRunbooksAsync(preset);
         }
         finally
         {
             await _site.AcceptPolicyAsync(null);
         }
 
-        var runs = (await ListAsync($"executions?ticket_id={_ticket}")).ConvertAll(run => $"{run["session_id"]}");
+        var runs = await ListReadsAsync("approver");
         var sweeper = await CreateSweeperAsync(runs);
-        runs.Count.ShouldBe(10);
+        runs.Count.ShouldBe(preset == "team" ? 10 : 9);
         foreach (var reader in new[] { "operator", "approver", "auditor" })
         {
             foreach (var run in runs)
@@ -48,7 +48,7 @@ public sealed partial class PlantedSecretTests
         AssertHasNoWord("channels", await ReadChannelsAsync());
 
         // The reads that a person typed are hidden as a whole.
-        (await ListAsync($"executions?ticket_id={_ticket}", "viewer")).Count.ShouldBe(7);
+        (await ListReadsAsync("viewer")).Count.ShouldBe(runs.Count - 3);
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed partial class PlantedSecretTests
         await ApproveUntilEndedAsync();
     }
 
-    private async Task ReadThroughRunbooksAsync()
+    private async Task ReadThroughRunbooksAsync(string preset)
     {
         var root = _site.Installation.Data.Root;
         var runbooks = new Dictionary<string, string>
@@ -112,7 +112,9 @@ public sealed partial class PlantedSecretTests
             ["rb-door-page.md"] = $"---\nrunbook: {{id: rb-door-page, hosts: web-1}}\n---\n# Licence\n\n```sh\n{Read}\n```\n",
             ["rb-door-folder.yaml"] = $"hosts: web-1\nsteps: [{{command: [./read.sh], folder: {Path.GetFileName(WriteFolder())}, irreversible: true}}]\n",
         };
-        foreach (var (file, text) in runbooks)
+
+        // Strict denies a runbook's script until the policy lists it.
+        foreach (var (file, text) in runbooks.Where(runbook => preset == "team" || runbook.Key != "rb-door-folder.yaml"))
         {
             await File.WriteAllTextAsync(Path.Combine(root, file), text);
             await _site.RunCliAsync("runbook", "apply", file);
@@ -123,6 +125,13 @@ public sealed partial class PlantedSecretTests
         await _site.SendAsync("operator", $"PUT schedules/{_ticket.ToLowerInvariant()}", schedule);
         await SendAndApproveAsync("operator", $"schedules/{_ticket.ToLowerInvariant()}/run", new { });
     }
+
+    /// <summary>Leaves out the command with which the prompt connects.</summary>
+    private async Task<List<string>> ListReadsAsync(string user) =>
+    [
+        .. (await ListAsync($"executions?ticket_id={_ticket}", user))
+            .Where(run => (bool?)run["steps"]![0]!["has_private_output"] == true).Select(run => $"{run["session_id"]}"),
+    ];
 
     private string WriteFolder()
     {
