@@ -42,10 +42,11 @@ internal static class RunAnswerCommand
         return command.WithApiHandler(context, "operator", async call =>
         {
             var values = (call.GetValue(value) ?? []).Select(ParseNameValuePair).ToList();
+            var (stepNumber, questionId) = await SelectQuestionAsync(call, call.GetValue(id), call.GetValue(step), call.GetValue(question));
             var request = new AnswerRequest
             {
-                StepNumber = call.GetValue(step) ?? GetAwaitingStepNumber(await BriefResponseReader.GetRunAsync(call, call.GetValue(id))),
-                QuestionId = call.GetValue(question),
+                StepNumber = stepNumber,
+                QuestionId = questionId,
                 Answer = call.GetValue(answer),
                 CouldNot = call.GetValue(couldNot),
                 Notes = call.GetValue(notes),
@@ -63,7 +64,7 @@ internal static class RunAnswerCommand
     {
         if (FindStepAwaitingAnswer(session) is not { } step)
             return false;
-        var question = HasPendingRollback(step) ? step.Rollback.Ask : step.Ask;
+        var question = GetQuestion(step);
         var label = HasPendingRollback(step) ? "rollback of step" : "step";
         printer.PrintLine(
             $"--- {label} {step.StepNumber} asks{(question.By is { Length: > 0 } assignee ? " " + assignee : "")}");
@@ -104,8 +105,24 @@ internal static class RunAnswerCommand
         return next is { Ask.Exists: true } ? next : null;
     }
 
-    private static long GetAwaitingStepNumber(SessionView session) =>
-        FindStepAwaitingAnswer(session)?.StepNumber ?? throw new CliFailureException($"run {session.SessionId} is not waiting for an answer.");
+    /// <summary>A person who names no question confirms the open one, because it may not be the one that they have read.</summary>
+    private static async Task<(long Step, long? Question)> SelectQuestionAsync(ApiCommandContext call, long id, int? step, long? question)
+    {
+        if (step is { } named)
+            return (named, question);
+        var session = await BriefResponseReader.GetRunAsync(call, id);
+        var open = FindStepAwaitingAnswer(session) ?? throw new CliFailureException($"run {id} is not waiting for an answer.");
+        if (question is null && !call.Printer.IsJson && TerminalPrompt.CanAskPlainly(call.Context))
+        {
+            call.Printer.PrintIndented(GetQuestion(open).Text);
+            if (!await TerminalPrompt.ConfirmAsync(call.Context, $"Answer this question of step {open.StepNumber}?", call.CancellationToken))
+                throw new CliFailureException("no answer was sent.");
+        }
+
+        return (open.StepNumber, question ?? session.QuestionId);
+    }
+
+    private static StepQuestion GetQuestion(StepView step) => HasPendingRollback(step) ? step.Rollback.Ask : step.Ask;
 
     private static KeyValuePair<string, ApiValue> ParseNameValuePair(string text) => text.Split('=', 2) is [{ Length: > 0 } name, var value]
         ? new(name, value)
