@@ -34,6 +34,8 @@ public sealed class NotebookBuilderTests
     [InlineData("```bash\necho 'a`\nb'\n```", "echo 'a`\nb'")]
     [InlineData("```bash\ndb-0[123]# ceph -s\nHEALTH_OK\n```", "ceph -s")]
     [InlineData("```sh\nls -l\ntotal 80\n-rw------- 1 app app 854 key\n\nchmod 000 key\n```", "ls -l\nchmod 000 key")]
+    [InlineData("```sh\n# cwd: /srv/my app\nrm -- *.tmp\n```", "cd '/srv/my app' || exit\nrm -- *.tmp")]
+    [InlineData("```sh\n# hosts: web-1\n# cwd: cache\nrm -- *.tmp\n```", "cd ~/cache || exit\nrm -- *.tmp")]
     public void Build_CommandInAnyForm_IsOfferedAsTyped(string page, string expected) =>
         GetBlocks(page).ShouldHaveSingleItem().Command.ShouldBe(expected);
 
@@ -45,7 +47,19 @@ public sealed class NotebookBuilderTests
     [InlineData("```python\nfor x in y:\n    print(x)\n```")]
     [InlineData("```sh ignore\nrm -r /srv\n```")]
     [InlineData("<!--\n```sh\nrm -r /srv\n```\n-->")]
+    [InlineData("```sh\n# folder: site\nrsync -a --delete . /srv/www\n```")]
+    [InlineData("```sh\n# connector: host\ndf -h /\n```")]
+    [InlineData("```sh\n# cwd: /srv/app\n#!/usr/bin/python3\nimport os; os.remove('lock')\n```")]
     public void Build_BlockWithoutCommands_RemainsText(string page) => Build(page).Cells.ShouldHaveSingleItem().ShouldBe(new(1, page));
+
+    [Fact]
+    public void Build_BlockWithDirectoryAndCondition_RollsBackThereAndShowsTheCondition()
+    {
+        var block = GetBlocks("```sh\n# cwd: /srv/app\n# when: inputs.wipe\nmv a b\n```\n\n```sh\n# rollback\nmv b a\n```").ShouldHaveSingleItem();
+
+        block.Rollback.ShouldBe("cd /srv/app || exit\nmv b a");
+        block.Notes.ShouldHaveSingleItem().ShouldContain("inputs.wipe");
+    }
 
     [Theory]
     [InlineData("$ redis-cli\ndb:6379> info\n# Server\nrole:master\ndb:6379>\n$ pwd", "printf '%s\\n' 'info' | redis-cli\npwd")]

@@ -21,6 +21,7 @@ internal static class NotebookReader
             return null;
         var lines = body.Split('\n');
         var commands = FindBlockCommands(page, lines);
+        commands = [.. commands.Select(StepFieldTranslator.Translate).OfType<FoundCommand>()];
         commands.AddRange(InlineCommandFinder.FindCommands(body, document).Take(MarkdownRunbookParser.MaxBlocks));
         var headings = page.Blocks.Where(b => b.Kind == MarkdownBlockKind.Heading).ToList();
         var (cells, nextLine) = (ImmutableArray.CreateBuilder<NotebookCell>(), 1);
@@ -49,7 +50,7 @@ internal static class NotebookReader
         Template = found.Command,
         Command = found.Command,
         IsInline = found.IsInline,
-        Notes = [.. new[] { found.Note, CommandWarnings.Describe(found.Command), CommandWarnings.DescribeTypography(found.Command) }
+        Notes = [.. new[] { found.Condition, found.Note, CommandWarnings.Describe(found.Command), CommandWarnings.DescribeTypography(found.Command) }
             .OfType<string>()],
         Hosts = found.Block?.Hosts ?? [],
         Cluster = GetField(found.Block, "cluster"),
@@ -63,7 +64,7 @@ internal static class NotebookReader
 
     private static CommandBlock ToSqlBlock(CommandBlock block, FoundCommand found, MarkdownPage page) => block with
     {
-        Notes = [],
+        Notes = found.Condition is { } condition ? [condition] : [],
         Hosts = [],
         Timeout = GetField(found.Block, "timeout"),
         Database = GetField(found.Block, "database") ?? page.Fields?.GetText("database"),
@@ -82,7 +83,7 @@ internal static class NotebookReader
         return code.Script.Length == 0 || code.IsRollback ? null : block with { Code = code, Shell = code.Shell, Command = code.Script };
     }
 
-    private static string? GetField(MarkdownBlock? block, string name) =>
+    internal static string? GetField(MarkdownBlock? block, string name) =>
         (block?.Code?.Fields.FirstOrDefault(f => f.Name == name)?.Value as RawScalar)?.Text;
 
     private static List<FoundCommand> FindBlockCommands(MarkdownPage page, string[] lines)
@@ -159,6 +160,9 @@ internal sealed record FoundCommand(int FirstLine, int LastLine, string Source, 
     public string? Note { get; init; }
 
     public string? Rollback { get; init; }
+
+    /// <summary>The note that asks the user to check the block's <c># when:</c> comment.</summary>
+    public string? Condition => NotebookReader.GetField(Block, "when") is { } condition ? $"Run this block only if {condition}." : null;
 
     public bool IsInline => Block is null;
 
