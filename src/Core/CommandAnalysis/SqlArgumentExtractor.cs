@@ -40,6 +40,9 @@ internal static class SqlArgumentExtractor
         return kinds;
     }
 
+    public static bool HasObviousWrite(string program, IReadOnlyList<ShellWord> arguments) => FindClientSyntax(program) is { } syntax
+        && FindSqlTexts(program, arguments).Exists(text => SqlStatementClassifier.HasObviousWrite(text.Text, syntax.Dialect));
+
     /// <summary>Finds every argument, or part of one, that the client may run as SQL.</summary>
     public static List<ShellWord> FindSqlTexts(string program, IReadOnlyList<ShellWord> arguments) =>
         FindSqlArguments(program, arguments).ConvertAll(sql => sql.Word);

@@ -43,12 +43,16 @@ internal static partial class SqlStatementClassifier
     {
         if (sql.AsSpan().ContainsAny('\\', '#') || sql.Contains("/*", StringComparison.Ordinal))
             return false;
-        var kinds = new HashSet<string>(StringComparer.Ordinal);
-        CollectStatementKinds(sql, dialect, kinds);
         var tokens = SqlTokenizer.Tokenize(sql, dialect).Items.Where(t => !t.Matches("(")).ToList();
         var starts = tokens.Where((token, i) => !token.Matches(";") && (i == 0 || tokens[i - 1].Matches(";"))).ToList();
-        return kinds.Count == 0 && starts.Count > 0 && starts.TrueForAll(t => QueryKeywords.Any(t.Matches))
-            && !tokens.Exists(t => t.Kind == SqlTokenKind.Word && WriteKeywords.Contains(t.Text));
+        return starts.Count > 0 && starts.TrueForAll(t => QueryKeywords.Any(t.Matches)) && !HasObviousWrite(sql, dialect);
+    }
+
+    public static bool HasObviousWrite(string sql, SqlDialect dialect)
+    {
+        var kinds = new HashSet<string>(StringComparer.Ordinal);
+        CollectStatementKinds(sql, dialect, kinds);
+        return kinds.Count > 0 || SqlTokenizer.Tokenize(sql, dialect).Items.Any(t => t.Kind == SqlTokenKind.Word && WriteKeywords.Contains(t.Text));
     }
 
     /// <summary>Adds the kinds of statement found in a SQL text to a set.</summary>

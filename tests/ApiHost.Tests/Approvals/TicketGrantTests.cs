@@ -72,6 +72,9 @@ public sealed class TicketGrantTests(ApiFixture fixture)
     [InlineData("sudo qshape deferred", true)]
     [InlineData("sudo truncate -s 0 /var/log/debug.log", false)]
     [InlineData("sudo nginx -s reload", false)]
+    [InlineData("sudo -u postgres psql -c 'SELECT queue_depth()'", true)]
+    [InlineData("sudo -u postgres psql -c 'INSERT INTO refunds VALUES (7)'", false)]
+    [InlineData("sudo mysql -e 'UPDATE orders SET total = total - 1 WHERE id = 7'", false)]
     public async Task KnownChange_IsNotOfferedAsARead(string command, bool isOffered)
     {
         await using var site = await GrantScenario.CreateAsync(fixture.CreateTenant(), Policy);

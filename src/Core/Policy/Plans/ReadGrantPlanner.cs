@@ -1,4 +1,5 @@
 using Cavra.Actors.Access;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Digests;
 using Cavra.Actors.Grants;
@@ -65,6 +66,8 @@ public sealed class ReadGrantPlanner(CompileRequest request)
             return plan;
         var others = step.Decision.Rules.RemoveAll(rule => rule.Id is UnknownProgramRule.RuleId or PolicyEvaluator.IrreversibleApprovalRule);
         var question = PolicyQuestion.ForStep(step, request.Profile);
+        if (question.AnalyzeCommand(request.Policy).Commands.Any(call => SqlArgumentExtractor.HasObviousWrite(call.Program, call.Arguments)))
+            return plan;
         if (!NeedsOnlyReadApproval(step with { Decision = step.Decision with { Rules = others } }) || request.Mode is not null
             || step.Terminal is { Line: { ReadsStatus: true } or { Sources.IsEmpty: false } }
             || !HostChangePlanner.AnalyzeForUndo(step, request).Operations.IsEmpty || !HostCommandAnalyzer.ReadMatches(step.Command).Calls.IsEmpty
