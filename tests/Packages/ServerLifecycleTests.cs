@@ -7,7 +7,7 @@ namespace Cavra.Actors.Packages;
 [Collection(BuiltPackagesFixture.Name)]
 public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
 {
-    private const string LatestRelease = "e3797bf37";
+    private const string LatestRelease = "4a6ae1a3f";
     private const int MaxCommands = 5;
 
     // One of these is the consent to work as a team of two. It loosens the policy, so it cannot be a default.
@@ -84,7 +84,7 @@ public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
             cp -R "$bin"/Cli/release/. "$bin"/ApiHost/release/. programs/
             ln -s Cavra.Actors.Cli programs/cavra
             cp -R "$(dirname "$(readlink -f "$(command -v dotnet)")")"/{dotnet,host,shared} dotnet/
-            '{{Scripts}}/assemble' {{LatestRelease}} 1.2.0 programs former.deb
+            '{{Scripts}}/assemble' {{LatestRelease}} 1.3.0 programs former.deb
             '{{Scripts}}/machine' . '. /mnt/upgrade'
             """);
 
