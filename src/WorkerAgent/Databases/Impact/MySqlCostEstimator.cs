@@ -1,7 +1,8 @@
 namespace Cavra.Actors.WorkerAgent.Databases.Impact;
 
 /// <summary>Estimates the schema changes of InnoDB tables from their form, for MariaDB 10.4, MySQL 8.0.29 and later versions.</summary>
-internal sealed class MySqlCostEstimator(CatalogReader catalog) : ISchemaCostEstimator
+/// <param name="engineCatalog">A session of the user who may read InnoDB's own tables, which takes the PROCESS privilege.</param>
+internal sealed class MySqlCostEstimator(CatalogReader catalog, CatalogReader engineCatalog) : ISchemaCostEstimator
 {
     private const string Selection = "table_schema = coalesce(nullif(?, ''), database()) AND table_name = ?";
 
@@ -16,6 +17,15 @@ internal sealed class MySqlCostEstimator(CatalogReader catalog) : ISchemaCostEst
 
     private const string IndexesSql = $"SELECT index_name, lower(coalesce(column_name, '')), index_type FROM information_schema.statistics WHERE {Selection}";
 
+    private const string RelatedSql = """
+        SELECT DISTINCT referenced_table_schema, referenced_table_name, lower(constraint_name) FROM information_schema.key_column_usage
+        WHERE table_schema = ? AND table_name = ? AND referenced_table_name IS NOT NULL
+        UNION SELECT table_schema, table_name, '' FROM information_schema.key_column_usage
+        WHERE referenced_table_schema = ? AND referenced_table_name = ?
+        """;
+
+    private const string RowVersionsSql = "SELECT total_row_versions FROM information_schema.innodb_tables WHERE name = ?";
+
     private const string HasLockTableSql =
         "SELECT 1 FROM performance_schema.setup_instruments WHERE name = 'wait/lock/metadata/sql/mdl' AND enabled = 'YES' AND @@performance_schema";
 
@@ -23,6 +33,7 @@ internal sealed class MySqlCostEstimator(CatalogReader catalog) : ISchemaCostEst
         SELECT DISTINCT processlist_id, coalesce(processlist_user, 'unknown user'), coalesce(processlist_command, ''), coalesce(processlist_time, 0)
         FROM performance_schema.metadata_locks JOIN performance_schema.threads ON thread_id = owner_thread_id
         WHERE object_type = 'TABLE' AND concat(object_schema, '.', object_name) = ? AND lock_status = 'GRANTED' AND processlist_id <> connection_id()
+            AND lock_type <> ?
         ORDER BY 4 DESC
         """;
 
@@ -40,6 +51,8 @@ internal sealed class MySqlCostEstimator(CatalogReader catalog) : ISchemaCostEst
     private static readonly SchemaCost Rebuild = new(TableWork.Rewrite, BlockedAccess.None);
     private static readonly SchemaCost Copy = new(TableWork.Rewrite, BlockedAccess.Writes);
 
+    private static readonly SchemaCost RelatedLock = new(TableWork.None, BlockedAccess.Unknown);
+
     private static readonly string[] PlainTypes =
         ["tinyint", "smallint", "mediumint", "int", "bigint", "decimal", "varchar", "text", "mediumtext", "longtext", "date", "datetime"];
 
@@ -47,15 +60,18 @@ internal sealed class MySqlCostEstimator(CatalogReader catalog) : ISchemaCostEst
 
     private readonly HashSet<string> _changedColumns = new(StringComparer.Ordinal);
 
+    /// <summary>The row versions of each table after the statements so far.</summary>
+    private readonly Dictionary<string, long> _rowVersions = new(StringComparer.Ordinal);
+
     public async Task<List<TableImpact>> EstimateAsync(SchemaStatement statement, CancellationToken cancellationToken)
     {
         // MySQL would otherwise report sizes that are up to a day old.
         await catalog.TryQueryAsync("/*!80000 SET SESSION information_schema_stats_expiry = 0 */", 1, [], cancellationToken);
         List<TableImpact> tables = [];
+        List<ImmutableArray<string>> related = [.. statement.ReferencedTables.Select(SplitName)];
         foreach (var written in statement.Tables)
         {
-            var parts = written.Split('.', 2).Select(part => part.Trim('`')).ToList();
-            ImmutableArray<string> name = [parts.Count == 2 ? parts[0] : "", parts[^1]];
+            var name = SplitName(written);
             var found = await catalog.TryQueryAsync(TableSql, 5, name, cancellationToken);
             if (found is not [[var schema, var rows, var bytes, var version, var isPlain]])
                 continue;
@@ -67,16 +83,29 @@ internal sealed class MySqlCostEstimator(CatalogReader catalog) : ISchemaCostEst
             // A table's keys decide only whether a change can avoid a copy.
             var isKnown = IsChangeOfMetadata(statement) || (isPlain == "1" && (table.IsOrdinary || estimate == Copy));
             var cost = isKnown ? AdjustForVersion(estimate, version) : SchemaCost.Unknown;
+            if (!IsMariaDb(version))
+                cost = await CountRowVersionAsync(statement, [schema, name[1]], version, cost, cancellationToken);
             tables.Add(new(name[1], table.Key, CatalogReader.ToNumber(rows), CatalogReader.ToNumber(bytes), cost));
+
+            var keys = await catalog.TryQueryAsync(RelatedSql, 3, [schema, name[1], schema, name[1]], cancellationToken);
+            if (keys is null)
+                tables.Add(TableImpact.ForUnknownSize($"Tables related to {name[1]}", SchemaCost.Unknown));
+            related.AddRange((keys ?? []).Where(key => LocksRelated(statement, key[2], IsMariaDb(version)))
+                .Select(key => ImmutableArray.Create(key[0], key[1])));
         }
 
+        foreach (var name in related.Take(TableImpact.MaxRelatedTables))
+            await AddRelatedAsync(tables, name, cancellationToken);
+        if (related.Count > TableImpact.MaxRelatedTables)
+            tables.Add(TableImpact.ForUnknownSize("More related tables", SchemaCost.Unknown));
         return tables;
     }
 
     public async Task<List<string>?> ListBlockersAsync(CatalogReader monitor, TableImpact table, CancellationToken cancellationToken)
     {
+        var ignored = table.Awaited == BlockedAccess.Writes ? "SHARED_READ" : "";
         if (await monitor.TryQueryAsync(HasLockTableSql, 1, [], cancellationToken) is [_]
-            && await monitor.TryQueryAsync(LockHoldersSql, 4, [table.Key], cancellationToken) is { } holders)
+            && await monitor.TryQueryAsync(LockHoldersSql, 4, [table.Key, ignored], cancellationToken) is { } holders)
             return holders.ConvertAll(row => $"It would wait for session {row[0]}: {row[1]}, {row[2]} for {CatalogReader.FormatAge(row[3])}.");
 
         return (await monitor.TryQueryAsync(TransactionsSql, 4, [MinTransactionSeconds], cancellationToken))?.ConvertAll(row =>
@@ -85,9 +114,29 @@ internal sealed class MySqlCostEstimator(CatalogReader catalog) : ISchemaCostEst
 
     private static bool IsChangeOfMetadata(SchemaStatement statement) => statement.Words is ["create", "trigger", ..] or ["rename", "table", ..];
 
+    private static bool IsMariaDb(string version) => version.Contains("MariaDB", StringComparison.OrdinalIgnoreCase);
+
+    private static ImmutableArray<string> SplitName(string written) =>
+        written.Split('.', 2) is [var schema, var name] ? [schema.Trim('`'), name.Trim('`')] : ["", written.Trim('`')];
+
+    /// <summary>Returns a name as InnoDB stores it. Other scripts have their own encoding, so that a lookup finds nothing.</summary>
+    private static string ToFileName(string name) => string.Concat(name.Select(character =>
+        char.IsAsciiLetterOrDigit(character) || character == '_' ? character.ToString() : FormattableString.Invariant($"@{(int)character:x4}")));
+
+    /// <summary>MySQL locks a table's children for any change, and a parent only if the key to it changes. MariaDB locks both.</summary>
+    /// <param name="parentKey">The name of the key to the other table, or empty if that is a child.</param>
+    private static bool LocksRelated(SchemaStatement statement, string parentKey, bool isMariaDb) => statement.Words switch
+    {
+        ["create", "trigger", ..] => false,
+        _ when isMariaDb || parentKey.Length == 0 => true,
+        ["drop" or "rename", "table", ..] => true,
+        _ => statement.Actions.Exists(action => action.Words is ["rename", not ("column" or "index" or "key"), ..]
+            || (action.Words is ["drop", "foreign" or "constraint", .., var name] && name.Trim('`') == parentKey)),
+    };
+
     private static SchemaCost AdjustForVersion(SchemaCost cost, string text)
     {
-        var isMariaDb = text.Contains("MariaDB", StringComparison.OrdinalIgnoreCase);
+        var isMariaDb = IsMariaDb(text);
         if (!Version.TryParse(text.Split('-')[0], out var version) || version < (isMariaDb ? new Version(10, 4) : new Version(8, 0, 29)))
             return SchemaCost.Unknown;
 
@@ -102,6 +151,45 @@ internal sealed class MySqlCostEstimator(CatalogReader catalog) : ISchemaCostEst
             && (type.EndsWith("text", StringComparison.Ordinal) || type.EndsWith("blob", StringComparison.Ordinal) || length.Length > 3));
         var isSpecial = words.Any(word => word is "fulltext" or "spatial" or "hash") || words.Zip(words.Skip(1)).Contains(("(", "("));
         return isSpecial || (words.Contains("unique") && hasLongText) ? SchemaCost.Unknown : IndexBuild;
+    }
+
+    /// <summary>Adds a table at the other end of a foreign key. MariaDB waits only for its writers.</summary>
+    private async Task AddRelatedAsync(List<TableImpact> tables, ImmutableArray<string> name, CancellationToken cancellationToken)
+    {
+        if (await catalog.TryQueryAsync(TableSql, 5, name, cancellationToken) is not [[var schema, var rows, var bytes, var version, _]])
+        {
+            // The catalog hides a table on which the user has no privilege.
+            if (name[0].Length > 0)
+                tables.Add(TableImpact.ForUnknownSize(name[1], RelatedLock));
+            return;
+        }
+
+        var key = $"{schema}.{name[1]}";
+        var awaited = IsMariaDb(version) ? BlockedAccess.Writes : BlockedAccess.None;
+        if (!tables.Exists(table => table.Key == key))
+            tables.Add(new(name[1], key, CatalogReader.ToNumber(rows), CatalogReader.ToNumber(bytes), RelatedLock) { Awaited = awaited });
+    }
+
+    /// <summary>Each instant change of MySQL's columns takes a row version. When none is left, the server rebuilds the table instead.</summary>
+    private async Task<SchemaCost> CountRowVersionAsync(
+        SchemaStatement statement, ImmutableArray<string> name, string version, SchemaCost cost, CancellationToken cancellationToken)
+    {
+        var file = $"{ToFileName(name[0])}/{ToFileName(name[1])}";
+        if (cost.Work == TableWork.Rewrite || statement.Words is ["truncate", ..])
+            _rowVersions[file] = 0;
+        if (cost != Instant || !statement.Actions.Exists(action => action.Words is ["add" or "drop", not ("index" or "key"), ..]))
+            return cost;
+
+        if (!_rowVersions.TryGetValue(file, out var used))
+        {
+            if (await engineCatalog.TryQueryAsync(RowVersionsSql, 1, [file], cancellationToken) is not [[var stored]])
+                return SchemaCost.Unknown;
+            used = CatalogReader.ToNumber(stored);
+        }
+
+        var isExhausted = used >= (Version.Parse(version.Split('-')[0]) >= new Version(9, 1) ? 255 : 64);
+        _rowVersions[file] = isExhausted ? 0 : used + 1;
+        return isExhausted ? Rebuild : cost;
     }
 
     private SchemaCost Estimate(SchemaStatement statement, TableFacts table)

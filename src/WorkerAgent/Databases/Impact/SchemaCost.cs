@@ -52,7 +52,21 @@ internal sealed record SchemaCost(TableWork Work, BlockedAccess Blocked)
 /// <summary>An existing table, and what a schema change costs there.</summary>
 /// <param name="Key">Identifies the table in the lookup of its locks.</param>
 /// <param name="Rows">The server's estimate.</param>
-internal sealed record TableImpact(string Name, string Key, long Rows, long Bytes, SchemaCost Cost);
+internal sealed record TableImpact(string Name, string Key, long Rows, long Bytes, SchemaCost Cost)
+{
+    internal const string UnknownKey = "{}";
+    internal const int MaxRelatedTables = 50;
+
+    /// <summary>The transactions that the change waits for although it does not block them.</summary>
+    internal BlockedAccess Awaited { get; init; }
+
+    internal bool IsView { get; init; }
+
+    /// <summary>Whether the statement deletes the rows without naming the table.</summary>
+    internal bool IsEmptiedByCascade { get; init; }
+
+    internal static TableImpact ForUnknownSize(string name, SchemaCost cost) => new(name, UnknownKey, -1, -1, cost);
+}
 
 /// <summary>Estimates schema changes on one kind of server. It runs no DDL, and takes no lock that blocks reads or writes.</summary>
 internal interface ISchemaCostEstimator

@@ -29,6 +29,14 @@ internal sealed record SchemaStatement(SqlClause Text, List<string> Tables, List
     internal IEnumerable<string> ReferencedTables =>
         Words.Zip(Text.Sources.Skip(1)).Where(pair => pair.First == "references").Select(pair => pair.Second);
 
+    /// <summary>The table of which a new table is a partition, or null.</summary>
+    internal string? PartitionedTable => Words is ["create", ..] && Words.Zip(Words.Skip(1)).ToList().IndexOf(("partition", "of")) is >= 0 and var at
+        ? Text.Sources.ElementAtOrDefault(at + 2)
+        : null;
+
+    /// <summary>Returns whether <c>ONLY</c> precedes the table.</summary>
+    internal bool ExcludesChildren(string table) => Words.Zip(Text.Sources.Skip(1)).Contains(("only", table));
+
     /// <summary>Returns null for any other statement. One that can affect tables without naming them has none.</summary>
     internal static SchemaStatement? Parse(SqlTerms terms, bool isPostgres)
     {
@@ -44,10 +52,13 @@ internal sealed record SchemaStatement(SqlClause Text, List<string> Tables, List
             ["create", "index" or "unique" or "fulltext" or "spatial" or "trigger", ..] when on > 0 => terms.ListNames(on + 1, "only").Take(1),
             ["drop", "index", ..] when !isPostgres && on > 0 => terms.ListNames(on + 1).Take(1),
             ["drop" or "reindex", "table" or "index", ..] or ["optimize" or "rename", "table", ..] => terms.ListNames(2, Modifiers),
+            ["drop", "view", ..] when isPostgres => terms.ListNames(2, Modifiers),
+            ["drop", "materialized", "view", ..] => terms.ListNames(3, Modifiers),
             ["truncate" or "cluster", ..] => terms.ListNames(1, Modifiers),
             ["vacuum", ..] when text.Words.Contains("full") => terms.ListNames(1, Modifiers),
             ["refresh", "materialized", "view", ..] => terms.ListNames(3, Modifiers).Take(1),
-            ["create", "table", ..] when text.Words.Contains("references") => [],
+            ["create", "table", ..] or ["create", "unlogged", "table", ..] when text.Words.Any(word => word is "references" or "of") => [],
+            ["drop", .., "cascade"] or ["drop", "owned", ..] => [],
             ["alter" or "drop", "type" or "domain" or "index" or "extension" or "materialized" or "trigger", ..] or ["reindex", ..] => [],
             _ => null,
         };

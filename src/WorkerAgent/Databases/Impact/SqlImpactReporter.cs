@@ -33,7 +33,8 @@ internal sealed class SqlImpactReporter(DatabaseStepContext context, SqlSession 
 
     private SessionInspector Sessions => field ??= new(_catalog);
 
-    private ISchemaCostEstimator Estimator => field ??= _isPostgres ? new PostgresCostEstimator(_catalog) : new MySqlCostEstimator(_catalog);
+    private ISchemaCostEstimator Estimator =>
+        field ??= _isPostgres ? new PostgresCostEstimator(_catalog) : new MySqlCostEstimator(_catalog, monitor);
 
     internal static async Task<SqlImpact> DescribeAsync(DatabaseStepContext context, List<PlannedStep> steps, CancellationToken cancellationToken)
     {
@@ -136,15 +137,22 @@ internal sealed class SqlImpactReporter(DatabaseStepContext context, SqlSession 
         foreach (var changes in _tables.GroupBy(table => table.Name, StringComparer.Ordinal))
         {
             // PostgreSQL keeps each lock until the step commits. MySQL commits after each statement.
-            var total = changes.Aggregate((sum, next) => sum with { Cost = sum.Cost.Add(next.Cost) });
-            var costs = _isPostgres ? [total.Cost] : changes.Select(table => table.Cost).Distinct().ToList();
-            var blockers = await Estimator.ListBlockersAsync(monitor, total, cancellationToken);
-            var size = total.Rows < 0
-                ? "size unknown"
-                : FormattableString.Invariant($"about {total.Rows:N0} {(total.Rows == 1 ? "row" : "rows")}, {ArtifactUploader.FormatSize(total.Bytes)}");
+            var costs = changes.Select(table => table.Cost).Distinct().ToList();
+            if (_isPostgres)
+                costs = [costs.Aggregate((sum, next) => sum.Add(next))];
+            var total = changes.MaxBy(table => table.Bytes)!;
+            var blockers = await ListBlockersAsync(changes, cancellationToken);
+            var size = total switch
+            {
+                { IsView: true } => "a view",
+                { Rows: < 0 } => "size unknown",
+                _ => FormattableString.Invariant($"about {total.Rows:N0} {(total.Rows == 1 ? "row" : "rows")}, {ArtifactUploader.FormatSize(total.Bytes)}"),
+            };
             var isLarge = total.Bytes is < 0 or >= MinBytesForWarning;
             var lines = costs.ConvertAll(cost =>
                 $"{(isLarge && (cost.IsDisruptive || cost.Work == TableWork.Unknown) ? WarningPrefix : "")}{total.Name} ({size}): {cost.Format(_isPostgres)}");
+            if (changes.Any(table => table.IsEmptiedByCascade))
+                lines.Add($"{WarningPrefix}CASCADE also deletes every row of {total.Name}.");
             lines.AddRange(blockers?.Take(MaxListedBlockers).Select(line => $"{WarningPrefix}{total.Name} is in use. {line}")
                 ?? [$"Which transactions use {total.Name} is unknown."]);
             if (blockers?.Count > MaxListedBlockers)
@@ -153,5 +161,22 @@ internal sealed class SqlImpactReporter(DatabaseStepContext context, SqlSession 
         }
 
         _tables.Clear();
+    }
+
+    /// <summary>The changes of one table can lock different partitions, and wait for different transactions.</summary>
+    private async Task<List<string>?> ListBlockersAsync(IEnumerable<TableImpact> changes, CancellationToken cancellationToken)
+    {
+        // A transaction's age can advance between two lookups.
+        var lines = new OrderedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var change in changes.DistinctBy(table => (table.Key, table.Cost.Blocked, table.Awaited)))
+        {
+            if (change.Key == TableImpact.UnknownKey)
+                return null;
+            if (await Estimator.ListBlockersAsync(monitor, change, cancellationToken) is not { } found)
+                return null;
+            found.ForEach(line => lines.TryAdd(line.Split(':')[0], line));
+        }
+
+        return [.. lines.Values];
     }
 }

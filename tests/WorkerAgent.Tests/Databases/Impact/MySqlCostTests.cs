@@ -79,17 +79,70 @@ public sealed class MySqlCostTests(MySqlServers servers) : IClassFixture<MySqlSe
         (await EstimateAsync(database, "ALTER TABLE Orders ADD UNIQUE (n)")).Cost.ShouldBe(SchemaCost.Unknown);
     }
 
+    [Fact]
+    public async Task Estimate_LastRowVersion_PredictsTheRebuild()
+    {
+        var database = await servers.CreateDatabaseAsync("mysql", Schema);
+        await database.QueryAsync(string.Concat(Enumerable.Range(0, 254).Select(n => $"ALTER TABLE Orders ADD c{n} tinyint;")));
+        string[] script = ["ALTER TABLE Orders ADD a int", "ALTER TABLE Orders DROP spare", "ALTER TABLE Orders ADD b int"];
+
+        var estimates = await EstimateAllAsync(database, script);
+
+        estimates.Select(table => table.Cost.Work).ShouldBe([TableWork.None, TableWork.Rewrite, TableWork.None]);
+        foreach (var (sql, table) in script.Zip(estimates))
+        {
+            var file = await FindSpaceAsync(database);
+            await database.QueryAsync(sql);
+            (await FindSpaceAsync(database) != file).ShouldBe(table.Cost.Work == TableWork.Rewrite, sql);
+        }
+
+        (await EstimateAllAsync(database, ["ALTER TABLE Orders ADD d int"], monitor: "writer"))[0].Cost.ShouldBe(SchemaCost.Unknown);
+    }
+
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task Estimate_ForeignKey_NamesTheOtherTableIfTheChangeWaitsForIt(string engine)
+    {
+        (string Sql, string Other)[] changes =
+        [
+            ("ALTER TABLE items ADD a int", "Orders"), ("ALTER TABLE items DROP FOREIGN KEY owner", "Orders"), ("DROP TABLE items", "Orders"),
+            ("ALTER TABLE Orders ADD a int", "items"),
+        ];
+        var database = await servers.CreateDatabaseAsync(
+            engine, Schema + "CREATE TABLE items (id int PRIMARY KEY, o int, CONSTRAINT owner FOREIGN KEY (o) REFERENCES Orders (id));");
+
+        foreach (var (sql, other) in changes)
+        {
+            var isNamed = (await EstimateAllAsync(database, [sql])).Exists(table => table.Name == other);
+            await using var holder = await database.ConnectAsync();
+            await MySqlDatabase.QueryAsync(holder, $"BEGIN; INSERT INTO {other} (id) VALUES (9)");
+            var error = await Record.ExceptionAsync(() => database.QueryAsync($"SET lock_wait_timeout = 1, innodb_lock_wait_timeout = 1; {sql}"));
+            await MySqlDatabase.QueryAsync(holder, "ROLLBACK");
+            isNamed.ShouldBe(error is MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout }, sql);
+        }
+    }
+
     private static async Task<string> FindSpaceAsync(MySqlDatabase database)
     {
         var table = database.Server.IsMySql ? "innodb_tables" : "innodb_sys_tables";
         return (await database.QueryAsync($"SELECT space FROM information_schema.{table} WHERE name = '{database.Name}/Orders'"))[0][0];
     }
 
-    private static async Task<TableImpact> EstimateAsync(MySqlDatabase database, string sql)
+    private static async Task<TableImpact> EstimateAsync(MySqlDatabase database, string sql) =>
+        (await EstimateAllAsync(database, [sql])).ShouldHaveSingleItem(sql);
+
+    private static async Task<List<TableImpact>> EstimateAllAsync(MySqlDatabase database, string[] script, string monitor = "app")
     {
         await using var session = await database.OpenWriterAsync(CancellationToken.None);
-        var statement = SchemaStatement.Parse(new SqlTerms(sql, isPostgres: false), isPostgres: false).ShouldNotBeNull(sql);
-        var estimator = new MySqlCostEstimator(new(session, isPostgres: false));
-        return (await estimator.EstimateAsync(statement, CancellationToken.None)).ShouldHaveSingleItem(sql);
+        await using var privileged = await (database with { Writer = monitor }).OpenWriterAsync(CancellationToken.None);
+        var estimator = new MySqlCostEstimator(new(session, isPostgres: false), new(privileged, isPostgres: false));
+        List<TableImpact> tables = [];
+        foreach (var sql in script)
+        {
+            var statement = SchemaStatement.Parse(new SqlTerms(sql, isPostgres: false), isPostgres: false).ShouldNotBeNull(sql);
+            tables.AddRange(await estimator.EstimateAsync(statement, CancellationToken.None));
+        }
+
+        return tables;
     }
 }

@@ -68,11 +68,14 @@ public sealed class PostgresCostTests
         differences.ShouldBeEmpty();
         foreach (var action in UnknownActions)
             (await EstimateAsync(server, FormatAlter(action))).Cost.ShouldBe(SchemaCost.Unknown, action);
+
+        await PostgresDependentComparison.CompareAsync(server, () => OpenAsync(server));
     }
 
     [Fact]
     public async Task Estimate_TableInUse_NamesOnlyTheTransactionsThatTheChangeWaitsFor()
     {
+        const string ConcurrentBuild = "CREATE INDEX CONCURRENTLY ON \"Orders\" (note)";
         await using var server = await TargetPostgresServer.StartAsync();
         await server.ExecuteAsync(Schema);
         await using var other = await OpenAsync(server);
@@ -80,6 +83,12 @@ public sealed class PostgresCostTests
 
         (await ListBlockersAsync(FormatAlter("DROP note"))).ShouldHaveSingleItem().ShouldContain("owner, idle in transaction for");
         (await ListBlockersAsync(KnownStatements[0])).ShouldBeEmpty();
+        (await ListBlockersAsync("DROP INDEX CONCURRENTLY by_id")).ShouldHaveSingleItem();
+        (await ListBlockersAsync("REINDEX INDEX CONCURRENTLY by_id")).ShouldHaveSingleItem();
+        (await ListBlockersAsync(ConcurrentBuild)).ShouldBeEmpty();
+        await other.ExecuteAsync("DELETE FROM \"Orders\" WHERE id = 1", CancellationToken.None);
+        (await ListBlockersAsync(ConcurrentBuild)).ShouldHaveSingleItem();
+        (await ListBlockersAsync(FormatAlter("VALIDATE CONSTRAINT sane"))).ShouldBeEmpty();
         await other.ExecuteAsync("LOCK \"Orders\"", CancellationToken.None);
         (await ListBlockersAsync(KnownStatements[0])).ShouldHaveSingleItem();
 
