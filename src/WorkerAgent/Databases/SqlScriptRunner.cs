@@ -26,6 +26,8 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, ImmutableArra
     private readonly SqlStatementRunner _runner = new(context, session);
     private readonly StringBuilder _output = new();
     private readonly bool _hasOneAction = statements.Count(statement => !SqlScript.IsSetting(statement, context.Database.IsPostgres)) == 1;
+    private readonly ApprovedRowCount? _approvedRows = UnsavedRowRunner.FindApprovedRows(context.Invocation.Step.Planned!);
+    private long _initialTotal;
     private PendingCommit? _commit;
     private bool _isCommitting;
     private bool _isStandalone;
@@ -70,6 +72,7 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, ImmutableArra
             if (await FindReplacedSessionAsync(cancellationToken) is { } replaced)
                 return RowFailures.MarkUnchanged(CreateFailure(replaced) with { Reason = StepReason.DigestMismatch });
             await _runner.BeginAsync(cancellationToken);
+            _initialTotal = await ReadTotalAsync(cancellationToken);
             if (await RunStatementsAsync(cancellationToken) is { } failure)
                 return failure;
             return _isStandalone ? null : await CommitAsync(cancellationToken);
@@ -164,10 +167,10 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, ImmutableArra
     {
         if (_runner.ChangedRows > _database.MaxRows && !context.Invocation.Step.IsRollback)
             return await RollBackAsync(CreateFailure($"the SQL changes {_runner.ChangedRows} rows, but max_rows is {_database.MaxRows}"), null);
-        if (FindExcess() is { } excess)
-            return await RollBackAsync(CreateFailure(excess) with { Reason = StepReason.DigestMismatch }, null);
         await SwitchRoleAsync("LOCAL", null, cancellationToken);
         await session.CheckDeferredConstraintsAsync(cancellationToken);
+        if (_approvedRows?.FindExcess(_runner.ChangedRows, await ReadTotalAsync(cancellationToken) - _initialTotal) is { } excess)
+            return await RollBackAsync(CreateFailure(excess) with { Reason = StepReason.DigestMismatch }, null);
         if (_database.IsPostgres)
         {
             await context.WarnAsync(await PostgresStatementInspector.CheckRowSecurityAsync(session, cancellationToken));
@@ -181,14 +184,9 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, ImmutableArra
         return null;
     }
 
-    /// <summary>A change without an undo was approved by its count. On a busy table, that can grow by a tenth, or by 100 rows.</summary>
-    private string? FindExcess()
-    {
-        if (UnsavedRowRunner.FindApprovedRows(context.Invocation.Step.Planned!) is not { } approved)
-            return null;
-        var limit = approved + Math.Max(approved / 10, 100);
-        return _runner.ChangedRows > limit ? $"the SQL now changes {_runner.ChangedRows} rows, but its approvers saw {approved}" : null;
-    }
+    /// <summary>Only PostgreSQL has approvals by count.</summary>
+    private async Task<long> ReadTotalAsync(CancellationToken cancellationToken) =>
+        _approvedRows is null ? 0 : await UnsavedRowRunner.ReadTotalAsync(session, cancellationToken);
 
     private async Task<StepExecutionResult?> ResolveCommitAsync(Exception error)
     {

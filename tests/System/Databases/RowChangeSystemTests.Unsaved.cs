@@ -43,12 +43,29 @@ public sealed partial class RowChangeSystemTests
         await fixture.QueryAsync(AddManySeats);
         var run = await StartLargeAsync("UPDATE seats SET account = 2 WHERE account = 1");
         await WaitForApprovalAsync(run);
+        (await RunAsync("approvals", $"{run}")).ShouldMatch(@"(?s)longer\s+matches.*covers up to 33000 rows");
         await fixture.QueryAsync(AddManySeats);
 
         await Client.ApproveStepAsync(run, 2);
 
         var events = await Client.ReadEventsUntilAsync(run, e => $"{e["event"]}" == "execution.step.failed");
         $"{events[^1]["payload"]!["detail"]}".ShouldMention("60000 ... 30000");
+        (await fixture.QueryAsync(CountSeats)).ShouldBe("60000");
+        await RunAsync("run", "cancel", $"{run}", "--reason", "too many rows");
+    }
+
+    [Fact]
+    public async Task UnsavedChange_CascadeHasGrown_ChangesNothing()
+    {
+        await fixture.QueryAsync(AddManySeats);
+        var run = await StartLargeAsync("DELETE FROM accounts WHERE id = 1");
+        await WaitForApprovalAsync(run);
+        await fixture.QueryAsync(AddManySeats);
+
+        await Client.ApproveStepAsync(run, 2);
+
+        var events = await Client.ReadEventsUntilAsync(run, e => $"{e["event"]}" == "execution.step.failed");
+        $"{events[^1]["payload"]!["detail"]}".ShouldMention("with cascades");
         (await fixture.QueryAsync(CountSeats)).ShouldBe("60000");
         await RunAsync("run", "cancel", $"{run}", "--reason", "too many rows");
     }

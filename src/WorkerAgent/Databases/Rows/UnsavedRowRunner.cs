@@ -3,6 +3,7 @@ using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Databases.Checks;
+using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Execution;
 using MySqlConnector;
 using Npgsql;
@@ -56,12 +57,18 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
             ? new() { Outcome = StepOutcome.Succeeded, ExitCode = 0, Outputs = [new(step.Planned!.Outputs.Single().Name, effect)] }
             : null;
 
-    /// <summary>Returns the number of rows that approvers saw for a change without an undo, or null.</summary>
-    internal static long? FindApprovedRows(PlannedStep change)
+    /// <summary>Returns null unless the change was approved by its count.</summary>
+    internal static ApprovedRowCount? FindApprovedRows(PlannedStep change)
     {
-        var count = FindApprovedEffect(change)?[EffectPrefix.Length..].Split(';')[0];
-        return long.TryParse(count, CultureInfo.InvariantCulture, out var rows) ? rows : null;
+        var fields = FindApprovedEffect(change)?[EffectPrefix.Length..].Split(';');
+        return fields is [var direct, var total, ..]
+            ? new(long.Parse(direct, CultureInfo.InvariantCulture), long.Parse(total, CultureInfo.InvariantCulture))
+            : null;
     }
+
+    /// <summary>Returns PostgreSQL's count of changed rows. It can include earlier transactions of a pooled connection.</summary>
+    internal static async Task<long> ReadTotalAsync(SqlSession session, CancellationToken cancellationToken) =>
+        (await session.QueryAsync(new(CountSql, []), cancellationToken)).Sum(line => ParseCount(line).Counts.Sum());
 
     /// <summary>Completes a preview, or holds back a change whose approvers expected an undo.</summary>
     internal async Task<StepExecutionResult> ReportAsync(CancellationToken cancellationToken)
@@ -74,14 +81,15 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
         if (context.Database.MaxRows is { } limit && direct > limit)
             throw RowChangeException.ForMaxRows(direct.Value, limit);
         var total = Math.Max(direct ?? 0, tables.Sum(table => table.Counts.Sum()));
-        var size = direct is null ? "" : $" ({RowChangeReporter.FormatCount(total)})";
+        var size = direct is null ? "" : $" (currently {RowChangeReporter.FormatCount(total)})";
         var overwrites = direct is null ? context.Statements.Any(MayOverwrite) : tables.Exists(table => table.Counts is not [0, 0, _]);
         var unsaved = new UnsavedChange(obstacle.Reason + size, obstacle.DestroysData && overwrites);
         var label = $"{StepEffect.NoUndoLabel}: {unsaved.Reason}";
         if (!_step.Planned!.IsDryRun)
             return StepExecutionResult.CreateNotRun(StepReason.ExpectationFailed, $"not started: it has {label}") with { Unsaved = unsaved };
 
-        var shown = await context.Invocation.WriteOutputAsync($"{string.Concat(tables.SelectMany(FormatCounts))}{label}\n");
+        var bound = direct is { } rows ? new ApprovedRowCount(rows, total).FormatLimit() : "The number of rows is unknown.";
+        var shown = await context.Invocation.WriteOutputAsync($"{string.Concat(tables.SelectMany(FormatCounts))}{bound}\n{label}\n");
         var digest = FormattableString.Invariant($"{EffectPrefix}{direct}");
         var effect = direct is null ? digest : SqlEffect.Format(digest, total, tables.Select(table => table.Name));
         return new()
