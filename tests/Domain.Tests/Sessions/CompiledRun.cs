@@ -1,3 +1,4 @@
+using Cavra.Actors.Databases;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
@@ -16,6 +17,8 @@ namespace Cavra.Actors.Domain.Tests.Sessions;
 /// <summary>A started run of a real plan, with a policy and an inventory that the test can change.</summary>
 internal sealed class CompiledRun
 {
+    private static readonly string[] DatabaseEngines = ["postgresql", "mariadb"];
+
     private readonly Dictionary<string, InventoryHost> _hosts;
     private readonly Dictionary<string, KubernetesCluster> _clusters;
 
@@ -28,6 +31,7 @@ internal sealed class CompiledRun
         var environment = EnvironmentProfileCatalog.GetRules(profile).Environment;
         _hosts = Enumerable.Range(1, 3).Select(number => CreateHost(number, environment)).ToDictionary(host => host.Name);
         _clusters = new() { ["eu"] = new() { Name = "eu", Server = "https://eu.example", Credential = "cred-eu", Environment = environment } };
+        var databases = DatabaseEngines.ToDictionary(engine => engine, engine => CreateDatabase(engine, environment));
         var loaded = RunbookLoader.Load($"runbook_id: rb-test\ntitle: A test\nsteps: [{string.Join(", ", steps)}]\n");
         loaded.Problems.ShouldBeEmpty();
         var request = new CompileRequest
@@ -40,7 +44,7 @@ internal sealed class CompiledRun
             WasSavedAsWritten = true,
             Policy = LoadPolicy(policy, ""),
             Inventory = TargetInventory.From(_hosts)
-                .With(_clusters),
+                .With(_clusters).With(databases),
         };
         var actor = Operator with { Roles = ["operator", OnCallRole.ForSchedule("payments")] };
         var compiled = PlanCompiler.Compile(request);
@@ -50,7 +54,7 @@ internal sealed class CompiledRun
         Scenario = new(compiled.Plan!, create: false)
         {
             Policy = request.Policy,
-            Inventory = TargetInventory.From(_hosts).With(_clusters),
+            Inventory = TargetInventory.From(_hosts).With(_clusters).With(databases),
             Targets = new() { Taken = true },
         };
         Scenario.ExecuteCommand(new CreateSession
@@ -113,6 +117,16 @@ internal sealed class CompiledRun
         });
         return this;
     }
+
+    private static InventoryDatabase CreateDatabase(string engine, TargetEnvironment environment) => new()
+    {
+        Name = engine,
+        Environment = environment,
+        Url = $"{engine}://db.example/shop",
+        ReadCredential = "cred-read",
+        WriteCredential = "cred-write",
+        AllowPreviews = true,
+    };
 
     private static InventoryHost CreateHost(int number, TargetEnvironment environment) => new()
     {

@@ -2,6 +2,8 @@ using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Previews;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -13,6 +15,7 @@ internal static class FailurePolicyFormatter
     private const int MaxListedSteps = 8;
     private const string Ends = "ends the run and keeps the changes";
     private const string Pauses = "pauses the run and keeps the changes";
+    private const string PausesUndo = "pauses the undo";
     private const string BatchesWithoutUndo = "The SQL has no undo, and any batches that it has committed stay after a failure or a cancellation.";
     private const string BatchesWithRollback = "If the SQL commits in batches, a failure or a cancellation keeps the finished ones and pauses the run.";
 
@@ -67,7 +70,19 @@ internal static class FailurePolicyFormatter
             group => groups.Count == 1 ? $"A failure {group.Key}." : $"A failure of {FormatSteps(session.Plan, group, steps)} {group.Key}.");
         if (passable.Count > 0)
             sentences.Add($"The rollback goes past {FormatOriginals(session.Plan, passable)} where that fails without a change.");
+        sentences.AddRange(DescribePauses([.. actions.Where(entry => entry.Action is not (Pauses or PausesUndo)).Select(entry => entry.Step)]));
         return sentences;
+    }
+
+    /// <summary>Names the failures that pause the run whatever the step's <c>on_failure</c> says.</summary>
+    private static IEnumerable<string> DescribePauses(List<PlannedStep> steps)
+    {
+        if (steps.Find(step => step.Preview is { IsAuto: true } && TargetKinds.Get<IPreviewRules>(step).PausesAtMismatch(step)) is { } previewed)
+            yield return $"If a change no longer matches its preview, the run {GetVerb(previewed)} without a rollback.";
+        if (steps.Find(step => SqlStepRules.CanFailPartway(step) && SessionMachine.CouldReverseOrRepeat(step)) is { } partial)
+            yield return $"If the SQL fails after a change that the server cannot roll back, the run {GetVerb(partial)} without a rollback.";
+
+        static string GetVerb(PlannedStep step) => step.IsUnattended ? "stops" : "pauses";
     }
 
     /// <summary>If only the earlier hosts of a queue have a barrier, the rollback of the failed host ends at the changes that stay there.</summary>
@@ -87,7 +102,7 @@ internal static class FailurePolicyFormatter
         OnFailure.Fail => Ends,
         OnFailure.Rollback when session.Plan.Environment == TargetEnvironment.Dev || forecaster.Releases.Any() => Ends,
         _ when !forecaster.HasRollbacks && (EndsCommand(session, step) || step.IsUnattended) => Ends,
-        _ when session.Plan.RunbookId == PlannedUndo.RunbookId => "pauses the undo",
+        _ when session.Plan.RunbookId == PlannedUndo.RunbookId => PausesUndo,
         _ => Pauses,
     };
 

@@ -127,12 +127,13 @@ internal static partial class SessionMachine
     private static void HandleStepResult(SessionTurn turn, StepResultFrame frame, StepExecutionVerdict verdict, StopRequest? stop)
     {
         var number = frame.StepNumber;
+        var step = turn.Session.Plan.Steps[number - 1];
         if (TryFinishItems(turn, ref frame, verdict, stop) || EndStepOrMove(turn, frame, ref verdict, stop)) return;
         // A step interrupted for a pause is not handled as unknown: the operator was told that it will run again, and the pause message
         // says where it may still be running.
         if (verdict.Outcome == StepOutcome.Unknown && !(stop is { Pauses: true } && verdict.Reason == StepReason.Cancelled))
             HandleUnknownOutcome(turn, number, isStopRequested: stop is not null);
-        else if (frame.IsPartial && verdict.Outcome == StepOutcome.Failed && (stop is not null || CouldReverseOrRepeat(turn.Session, number)))
+        else if (frame.IsPartial && verdict.Outcome == StepOutcome.Failed && (stop is not null || CouldReverseOrRepeat(step)))
             PauseAtPartialChange(turn, number);
         else if (stop is { Pauses: false })
             StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);

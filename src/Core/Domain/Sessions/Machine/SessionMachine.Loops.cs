@@ -135,7 +135,7 @@ internal static partial class SessionMachine
         var mayMove = verdict.Reason == StepReason.Unreachable && !ItemFold.ListAll(progress).Any(item => item.IsFinished)
             && WorkerMoveRules.DecideAfterStep(session, step, verdict) is not (null, null);
         return stop is not null || mayMove || verdict is { Outcome: StepOutcome.Unknown } or { Reason: StepReason.Cancelled }
-            || (frame.IsPartial && CouldReverseOrRepeat(session, step.Number))
+            || (frame.IsPartial && CouldReverseOrRepeat(step))
             || progress.Hosts.Values.Any(host => host.IsUndoRefused || host.Outcome == StepOutcome.Unknown)
             || CanRetryAutomatically(session, step, verdict.Reason);
     }

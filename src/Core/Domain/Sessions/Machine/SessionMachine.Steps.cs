@@ -359,7 +359,7 @@ internal static partial class SessionMachine
     }
 
     /// <summary>Returns whether the runbook's handling of a failed step can lead to a rollback or a retry.</summary>
-    private static bool CouldReverseOrRepeat(Session session, int number) => session.Plan.Steps[number - 1]
+    internal static bool CouldReverseOrRepeat(PlannedStep step) => step
         is { MaxRetries: > 0 } or { OnFailure: OnFailure.Rollback } or { OnFailure: not OnFailure.Fail, Rollback: not null };
 
     private static void PauseAtPartialChange(SessionTurn turn, int number) => PauseUnlessUnattended(
