@@ -135,7 +135,7 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
     internal void Print(ApiCommandContext call, QueuedChange change, string prefix = "")
     {
         var line = $"{prefix}{_items.IndexOf(change) + 1}. {AdHocRunbookBuilder.FormatStepName(change.Label)}  ({change.Effect})";
-        if (change.Plan.Effect.DestroysData)
+        if (change.DestroysData)
             call.Printer.PrintAlert(line, isStatus: true);
         else
             call.Printer.PrintStatus(line);
@@ -148,7 +148,7 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
     /// <summary>At a terminal, the prompt counts the queue, so a new line is repeated only with news about it.</summary>
     internal void Announce(ApiCommandContext call, QueuedChange change)
     {
-        var hasNews = change is { Edit: not null } or { Plan.Effect.DestroysData: true } or { Effect: NeedsRollback }
+        var hasNews = change is { Edit: not null } or { DestroysData: true } or { Effect: NeedsRollback }
             || IsGuarded(change) || LacksGuard(change);
         if (hasNews || !call.IsInteractive)
             Print(call, change, "queued ");
@@ -171,11 +171,12 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
         var step = change.Plan;
         if (lacksRollback && step is { Rollback.Exists: false, Effect.Action: not "read" } && change.Request.NoRollback is null)
             return NeedsRollback;
+        var label = (step.ReadEffect() with { DestroysData = change.DestroysData }).ToLabel();
         if (change.Request.NoRollback is { } reason)
-            return $"{step.ReadEffect().ToLabel()}: {reason}";
+            return $"{label}: {reason}";
         var isUnchecked = change is { Shell: not null, Request.Rollback: null, Edit: null } && step.Effect.Reversal is "partial" or "exact";
         var guard = IsGuarded(change) ? ", guarded against a lockout" : "";
-        return (isUnchecked ? "can be undone, if the host can save it" : step.ReadEffect().ToLabel()) + guard;
+        return (isUnchecked ? "can be undone, if the host can save it" : label) + guard;
     }
 
     /// <summary>

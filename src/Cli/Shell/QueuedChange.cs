@@ -15,6 +15,9 @@ internal sealed class QueuedChange(string label, CommandOfHandRequest request)
     /// <summary>Whether it can be undone, in the words that approvers will see.</summary>
     internal string Effect { get; set; } = "";
 
+    /// <summary>Whether it destroys data itself. On a shared connection, its plan is that of the whole queue.</summary>
+    internal bool DestroysData => Plan.Effect.DestroysData && (Sql is null || SqlDataLossDetector.DestroysData(Sql.Text, Sql.IsPostgres));
+
     internal PendingEdit? Edit { get; init; }
 
     internal PreparedUpload? Upload { get; init; }

@@ -176,7 +176,7 @@ internal sealed class SubmittedQueue(ApiCommandContext call, ShellRunner runner,
         foreach (var (entry, step) in _entries.Zip(steps).Where(pair => hasEnded && pair.Second.StartedAt is null && !_kept.Contains(pair.First)))
             queue.Print(call, entry, step.LineStep is null ? "not run: " : $"not run on {step.Hosts[0].Host}: ");
         if (await FailedStatement.FindPartialAsync(call, run, _entries) is { } statement)
-            call.Printer.PrintStatus($"uncommitted changes were rolled back, and the rest did not run. The connection ended at: {statement}");
+            call.Printer.PrintStatus($"changes that the server cannot roll back may remain, and the rest did not run. The connection ended at: {statement}");
 
         var edits = _kept.Select(entry => entry.Edit).OfType<PendingEdit>().ToList();
         if (edits.Count > 0 && steps.Exists(step => step.ExitCode == FileEditScript.UnchangedExitCode))

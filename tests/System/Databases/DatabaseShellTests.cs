@@ -73,9 +73,12 @@ public sealed class DatabaseShellTests(DatabaseInstallationFixture fixture)
 
         var screen = await new PromptDriver(terminal, fixture.Client).PasteAsync(
             "CREATE TEMPORARY TABLE stage (n int) ENGINE=MEMORY;", "INSERT INTO stage VALUES (7);", "INSERT INTO audit SELECT 'first', n FROM stage;",
-            $"{Failing};", "INSERT INTO audit VALUES ('later', 1);", ":submit");
+            "DELETE FROM stage;", $"{Failing};", "INSERT INTO audit VALUES ('later', 1);", ":submit");
 
         screen.ShouldContain($"connection ended at: {Failing}");
+        screen.ShouldNotContain("were rolled back");
+        screen.ShouldNotContain("('later', 1);  (destroys data");
+        screen.ShouldContain("DELETE FROM stage;  (destroys data");
         (await database.AdministerAsync("SELECT count(*) FROM audit")).ShouldBe("0");
     }
 

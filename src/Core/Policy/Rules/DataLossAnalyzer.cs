@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Spelling;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
@@ -35,13 +36,7 @@ internal static class DataLossAnalyzer
         _ => PasswordRegex.IsMatch(string.Join(' ', call.Arguments.Select(word => word.Text))),
     });
 
-    private static bool DeletesRows(AnalyzedCommand call)
-    {
-        if (call.Sql.Contains(SqlStatementClassifier.Drop) && call.Arguments.Any(word => DropRegex.IsMatch(word.Text)))
-            return true;
-        return call.Sql.Overlaps(
-            [SqlStatementClassifier.DropDatabase, SqlStatementClassifier.Truncate, SqlStatementClassifier.Delete, SqlStatementClassifier.UpdateAll]);
-    }
+    private static bool DeletesRows(AnalyzedCommand call) => SqlDataLossDetector.DestroysData(call.Sql, call.Arguments.Select(word => word.Text));
 
     private static bool DeletesFiles(AnalyzedCommand call) => call.Program switch
     {
@@ -83,10 +78,6 @@ internal static class DataLossAnalyzer
     private static BoundedRegex EmptyingRegex => field ??= new(
         """((^|[;\n]|&&|\|\|)\s*|(^|[;\n'"]|&&|\|\|)\s*(:|true|cat /dev/null)\s*)>\s*(?!/dev/)[^&>\s]""",
         RegexOptions.ExplicitCapture, limitMs: 5000);
-
-    private static BoundedRegex DropRegex => field ??= new(
-        @"\bdrop\s+(?!(index|constraint|not|default|trigger|view|function|procedure|policy|rule|role|user|identity|foreign|primary|key|check)\b)",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, limitMs: 5000);
 
     private static BoundedRegex PasswordRegex => field ??= new(
         @"\balter\s+(user|role)\b[^;]{0,200}?\b(password|identified)\b|\bset\s+(password|requirepass)\b|\bchange_password\b",
