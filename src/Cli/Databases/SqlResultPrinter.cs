@@ -14,7 +14,7 @@ internal sealed class SqlResultPrinter(ApiCommandContext call, bool isExpanded =
 
     internal bool HasTables => _writer is not null;
 
-    /// <summary>Whether CSV, JSON or YAML was cut off. A program that reads it does not see the warning.</summary>
+    /// <summary>Whether CSV, JSON or YAML was cut off or altered. A program that reads it does not see the warning.</summary>
     internal bool IsExportIncomplete { get; private set; }
 
     internal IReadOnlyList<string> Messages { get; private set; } = [];
@@ -46,9 +46,9 @@ internal sealed class SqlResultPrinter(ApiCommandContext call, bool isExpanded =
             isTruncated |= page.Tables.Any(table => table.Truncated);
             if (page.HasMore)
                 continue;
-            _writer?.Complete();
+            CompleteTable();
             Messages = page.Messages;
-            IsExportIncomplete = isTruncated && (call.Printer.IsCsv || call.Printer.IsJson);
+            IsExportIncomplete |= isTruncated && (call.Printer.IsCsv || call.Printer.IsJson);
             PrintMessages(page);
             if (isTruncated)
                 call.Printer.PrintStatus("the result is incomplete, because it exceeds the database's max_result_rows, 16 MiB, or 256 KiB in one row. For all rows, use \\copy");
@@ -104,6 +104,12 @@ internal sealed class SqlResultPrinter(ApiCommandContext call, bool isExpanded =
         PrintedMessageCount = Math.Max(PrintedMessageCount, omitted + page.Messages.Count);
     }
 
+    private void CompleteTable()
+    {
+        _writer?.Complete();
+        IsExportIncomplete |= _writer is { HasAlteredExport: true };
+    }
+
     private void PrintTable(SqlResultTable table, int maxRows = int.MaxValue, bool marksDifferences = false)
     {
         // The generated model reads null as an empty string.
@@ -113,7 +119,7 @@ internal sealed class SqlResultPrinter(ApiCommandContext call, bool isExpanded =
             ValueDifferenceMarker.MarkUpdates(rows);
         if (_writer is null || !table.Continues)
         {
-            _writer?.Complete();
+            CompleteTable();
             if (_writer is not null)
                 call.Printer.PrintLine("");
             _writer = SqlTableWriter.Start(call, table, rows, isExpanded);

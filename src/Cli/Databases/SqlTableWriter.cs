@@ -25,6 +25,9 @@ internal abstract class SqlTableWriter
         return writer;
     }
 
+    /// <summary>Whether a file or program has received other values than the database's.</summary>
+    internal virtual bool HasAlteredExport => false;
+
     internal abstract void WriteRows(string?[][] rows);
 
     internal virtual void Complete()
@@ -97,6 +100,12 @@ internal abstract class SqlTableWriter
     {
         private long _alteredCount;
 
+        internal override bool HasAlteredExport => _alteredCount > 0 && !call.Context.IsTerminal;
+
+        /// <summary>Spaces can group the digits, as in a phone number.</summary>
+        private static BoundedRegex SignedNumberRegex =>
+            field ??= new(@"\A[+-]([0-9]+( [0-9]+)*(\.[0-9]+)?|\.[0-9]+)([eE][+-]?[0-9]+)?\z", RegexOptions.ExplicitCapture);
+
         internal override void WriteRows(string?[][] rows)
         {
             var text = string.Concat(rows.Select(row => string.Join(',', row.Zip(columns, FormatCell)) + "\n"));
@@ -105,8 +114,9 @@ internal abstract class SqlTableWriter
 
         internal override void Complete()
         {
+            var code = HasAlteredExport ? "output_not_intact: " : "";
             if (_alteredCount > 0)
-                call.Printer.PrintStatus($@"{_alteredCount} {(_alteredCount == 1 ? "value" : "values")} got a leading ' so that no spreadsheet runs a formula. For exact values, use \copy or -o json");
+                call.Printer.PrintStatus($@"{code}{_alteredCount} {(_alteredCount == 1 ? "value" : "values")} got a leading ' so that no spreadsheet runs a formula. For exact values, use \copy or -o json");
         }
 
         protected override void WriteHeadings() => WriteRows([[.. columns.Select(column => column.Name)]]);
@@ -116,7 +126,7 @@ internal abstract class SqlTableWriter
         {
             if (value is null or "")
                 return value is null ? "" : "\"\"";
-            if (IsNumber(column, value))
+            if (SignedNumberRegex.IsMatch(value) || (column.Type == "number" && value == "-Infinity"))
                 return value;
 
             _alteredCount += CsvFormatter.LooksLikeFormula(value) ? 1 : 0;

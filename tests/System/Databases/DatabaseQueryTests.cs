@@ -33,8 +33,11 @@ public sealed class DatabaseQueryTests(DatabaseInstallationFixture fixture)
     [Fact]
     public async Task Query_FormulaAndEscapeSequence_StayText()
     {
-        (await fixture.RunAsync("sql", "shop", "SELECT '=1+1' a, -5 b, NULL c, '' d, 'x,y' e", "--csv"))
-            .ShouldStartWith("a,b,c,d,e\n'=1+1,-5,,\"\",\"x,y\"\n1 value got a leading '");
+        (await fixture.RunAsync("sql", "shop", "SELECT '+4930123' a, '+49 30 123' b, '-1.5' c", "--csv"))
+            .ShouldBe("a,b,c\n+4930123,+49 30 123,-1.5\n");
+        (await fixture.RunFailingAsync("sql", "shop", "SELECT '-1+A1' a; SELECT 1", "--csv")).ShouldMention(@"output_not_intact ... \copy");
+        (await fixture.RunFailingAsync("sql", "shop", "SELECT '=1+1' a, -5 b, NULL c, '' d, 'x,y' e", "--csv"))
+            .ShouldStartWith("a,b,c,d,e\n'=1+1,-5,,\"\",\"x,y\"\noutput_not_intact: 1 value got a leading '");
         (await fixture.RunAsync("sql", "shop", "SELECT chr(27) || '[2J'")).ShouldNotContain('\e');
     }
 

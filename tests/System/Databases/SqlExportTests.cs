@@ -39,7 +39,7 @@ public sealed partial class SqlExportTests(DatabaseInstallationFixture fixture)
             (await fixture.TryRunAsync("run", "result", $"{run}")).Output.ShouldNotContain("@ann");
         }
 
-        (await db.ReadAsync("SELECT name FROM people WHERE id < 3", "--csv")).ShouldContain("'@ann");
+        (await db.FailAsync("SELECT name FROM people WHERE id < 3", "--csv")).ShouldContain("'@ann");
         (await fixture.TryRunAsync("sql", db.Name, "SELECT name FROM people", "--csv")).Output.ShouldMatch(@"(?s)1 value got a leading.*incomplete.*\\copy");
     }
 

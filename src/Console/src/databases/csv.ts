@@ -5,7 +5,7 @@ const byteOrderMark = '\uFEFF'
 /** As in `cavra sql --csv`, NULL is an empty cell, and an apostrophe keeps a spreadsheet from running text as a formula. */
 function formatCell(value: string | null): string {
   if (value === null) return ''
-  if (/^-?\d+(\.\d+)?(e[+-]?\d+)?$/i.test(value)) return value
+  if (/^[+-]?(\d+( \d+)*(\.\d+)?|\.\d+)(e[+-]?\d+)?$/i.test(value)) return value
   const text = /^([\t\r]|\s*[=+@-])/.test(value) ? `'${value}` : value
   return `"${text.replaceAll('"', '""')}"`
 }
