@@ -7,7 +7,7 @@ namespace Cavra.Actors.Cli.Databases;
 internal static class SqlBackslashTranslator
 {
     internal const string Help = """
-        \d NAME                 columns, indexes and constraints of a table
+        \d NAME                 columns, indexes, constraints and triggers of a table; + adds comments and the query of a view
         \dt \di \dv \ds \df     tables, indexes, views, sequences and functions; add a pattern such as order*, or + for sizes
         \l \dn \du \dp \dx      databases, schemas, users, privileges and extensions
         \sf NAME, \sv NAME      definition of a function or view
@@ -22,12 +22,15 @@ internal static class SqlBackslashTranslator
     {
         if (SqlScript.IsCheck(new() { Argv = [text.Trim()] }))
             return text;
-        return SqlClientCommands.Translate(SelectDetails(text, isExport: false), isPostgres)
+        return SqlClientCommands.Translate(text, isPostgres)
             ?? throw new CliFailureException(SqlClientCommands.UnknownMessage, ExitCodes.Usage);
     }
 
-    /// <summary>People expect a table's indexes with its columns, but programs that read CSV or JSON expect one table.</summary>
-    internal static string SelectDetails(string text, bool isExport) => DescribeRegex.Replace(text, isExport ? @"\d" : @"\d+");
+    internal static bool IsDescription(string text) => DescribeRegex.IsMatch(text);
+
+    /// <summary>Returns the query for the first table of <c>\d NAME</c>. As with psql, CSV has only the columns, and so has JSON.</summary>
+    internal static string SelectColumns(string text, bool isPostgres) =>
+        SqlClientCommands.Translate(text, isPostgres) is { } sql ? SqlScript.SplitText(sql, isPostgres)[0] : text;
 
     /// <summary>Returns whether output is expanded after the line, or null if it is not <c>\x</c>.</summary>
     internal static bool? ReadExpanded(string line, bool current) => line.Trim().TrimEnd(';').Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
@@ -42,5 +45,5 @@ internal static class SqlBackslashTranslator
     internal static bool IsExpanded(string text) => text.TrimEnd().TrimEnd(';') is [.., '\\', 'G'] or [.., '\\', 'g', 'x']
         || text.Split('\n').Any(line => ReadExpanded(line, current: false) == true);
 
-    private static BoundedRegex DescribeRegex => field ??= new(@"\A\s*\\d\+?(?= +[^\s*?]+\s*\z)", RegexOptions.ExplicitCapture);
+    private static BoundedRegex DescribeRegex => field ??= new(@"\A\s*\\d\+? +[^\s*?].*\s*\z", RegexOptions.ExplicitCapture);
 }

@@ -32,8 +32,9 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
     {
         var steps = texts.SelectMany(SqlInputReader.SplitIntoSteps).ToList();
         var canSplit = steps.Count > texts.Count && Rollback is null && MaxRows is null && Secrets is null && await IsPostgresAsync(call);
-        var isExport = call.Printer.IsJson || call.Printer.IsCsv;
-        var commands = (canSplit ? steps : texts).Select(text => SqlBackslashTranslator.SelectDetails(text, isExport)).ToList();
+        var commands = canSplit ? steps : texts;
+        if ((call.Printer.IsJson || call.Printer.IsCsv) && commands is [var only] && SqlBackslashTranslator.IsDescription(only))
+            commands = [SqlBackslashTranslator.SelectColumns(only, await IsPostgresAsync(call))];
         return new()
         {
             Database = database,

@@ -125,7 +125,7 @@ public sealed class PostgresDbaTests(DatabaseInstallationFixture fixture) : IAsy
         }
 
         (await _db.ReadAsync(@"\d old.jobs", "--csv")).ShouldEndWith("column_default\nold,id,integer,NO,\nold,mood,old.mood,YES,\n");
-        (await _db.ReadAsync(@"\d JOBS")).ShouldMatch(@"(?s)CHECK \(n >= 0\).*jobs_pkey");
+        (await _db.ReadAsync(@"\d JOBS")).ShouldMatch(@"(?s)jobs_pkey.*CHECK \(n >= 0\)");
         (await _db.ReadAsync(@"\sf tick")).ShouldContain(await _db.AdministerAsync(@"\sf tick"));
         (await _db.ReadAsync("\\l+\n\\dn\n\\du\n\\dx\n\\dm+\n\\dconfig work*\n\\sv busy")).ShouldMatch("(?s)template1.*old.*plpgsql.*work_mem.*FROM jobs");
         (await _db.ReadAsync("\\x\nSELECT * FROM jobs")).ShouldContain("-[ RECORD 2 ]\nid | 2\nn  | 20\n");

@@ -42,6 +42,7 @@ internal sealed record SqlVocabulary(FrozenSet<string> Reserved, FrozenSet<strin
         + "pg_control_system pg_current_logfile pg_current_snapshot pg_current_wal_flush_lsn pg_current_wal_insert_lsn pg_current_wal_lsn "
         + "pg_current_xlog_location pg_database_size pg_encoding_to_char pg_get_constraintdef pg_get_expr pg_get_function_arguments "
         + "pg_get_function_identity_arguments pg_get_function_result pg_get_functiondef pg_get_indexdef pg_get_serial_sequence pg_get_triggerdef "
+        + "pg_get_partkeydef pg_get_ruledef pg_get_statisticsobjdef "
         + "pg_get_userbyid pg_get_viewdef pg_has_role pg_indexes_size pg_is_in_recovery pg_is_wal_replay_paused pg_last_wal_receive_lsn "
         + "pg_last_wal_replay_lsn pg_last_xact_replay_timestamp pg_last_xlog_receive_location pg_last_xlog_replay_location pg_ls_archive_statusdir "
         + "pg_ls_logdir pg_ls_tmpdir pg_ls_waldir pg_postmaster_start_time pg_relation_filenode pg_relation_filepath pg_relation_size pg_size_bytes "

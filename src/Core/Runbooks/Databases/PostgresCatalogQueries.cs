@@ -9,9 +9,9 @@ internal static class PostgresCatalogQueries
 
     public static string? Find(string command, SqlNamePattern pattern, bool isDetailed) => command switch
     {
-        "d" when isDetailed => $"{ListColumns(pattern, "atttypmod")};\n{ListDefinitions(pattern)}",
-        "d" => ListColumns(pattern, "NULL"),
-        "dt" => ListTables(pattern, isDetailed),
+        "d" when pattern.HasWildcards => ListTables(pattern, "'r', 'p', 'v', 'm', 'S', 'f'", isDetailed),
+        "d" => PostgresDescriptionQueries.Describe(pattern, isDetailed),
+        "dt" => ListTables(pattern, "'r', 'p'", isDetailed),
         "di" => ListIndexes(pattern, isDetailed),
         "dv" => ListRelations(pattern, "'v'", ""),
         "dm" => ListRelations(pattern, "'m'", isDetailed ? SizeColumn : ""),
@@ -32,40 +32,14 @@ internal static class PostgresCatalogQueries
         _ => null,
     };
 
-    /// <summary>Also finds a table outside the search path. The last alternative raises the server's error for an unknown name.</summary>
-    private static string FindRelation(SqlNamePattern pattern) =>
-        $"coalesce(to_regclass('{pattern.Text}')::oid, (SELECT min(oid) FROM pg_class WHERE relname = '{pattern.Text}'), "
-        + $"(SELECT '{pattern.Text}'::text)::regclass::oid)";
-
     private static string ListLines(string text) => $"SELECT unnest(string_to_array(rtrim({text}, chr(10)), chr(10))) AS definition";
 
-    private static string ListColumns(SqlNamePattern pattern, string typeModifier) => $"""
-        SELECT nspname AS table_schema, attname AS column_name, format_type(atttypid, {typeModifier}) AS data_type,
-            CASE WHEN attnotnull THEN 'NO' ELSE 'YES' END AS is_nullable, pg_get_expr(adbin, adrelid) AS column_default
-        FROM {Relations} JOIN pg_attribute ON attrelid = c.oid
-            LEFT JOIN pg_attrdef ON adrelid = c.oid AND adnum = attnum
-        WHERE c.oid = {FindRelation(pattern)}
-            AND attnum > 0 AND NOT attisdropped
-        ORDER BY attnum
-        """;
-
-    private static string ListDefinitions(SqlNamePattern pattern) => $"""
-        WITH target AS (SELECT {FindRelation(pattern)} AS id)
-        SELECT CASE WHEN indisprimary THEN 'primary key' WHEN indisvalid THEN 'index' ELSE 'invalid index' END AS kind,
-            indexrelid::regclass::text AS name, pg_get_indexdef(indexrelid) AS definition
-        FROM pg_index, target WHERE id IN (indrelid, indexrelid)
-        UNION ALL SELECT 'constraint', conname::text, pg_get_constraintdef(oid, true)
-        FROM pg_constraint, target WHERE conrelid = id AND contype IN ('c', 'f', 'x')
-        UNION ALL SELECT 'referenced by', conrelid::regclass::text, pg_get_constraintdef(oid, true) FROM pg_constraint, target WHERE confrelid = id
-        UNION ALL SELECT 'trigger', tgname::text, pg_get_triggerdef(oid, true) FROM pg_trigger, target WHERE tgrelid = id AND NOT tgisinternal
-        UNION ALL SELECT 'policy', polname::text, pg_get_expr(polqual, polrelid) FROM pg_policy, target WHERE polrelid = id
-        ORDER BY 1, 2
-        """;
-
-    private static string ListTables(SqlNamePattern pattern, bool isDetailed) => $"""
-        SELECT table_schema, table_name, table_type{(isDetailed ? ", pg_get_userbyid(relowner) AS owner" + SizeColumn : "")}
-        FROM {Relations} JOIN information_schema.tables ON table_schema = nspname AND table_name = relname
-        WHERE {pattern.FormatCondition("nspname", "relname")} ORDER BY 1, 2
+    private static string ListTables(SqlNamePattern pattern, string kinds, bool isDetailed) => $"""
+        SELECT nspname AS table_schema, relname AS table_name,
+            CASE relkind WHEN 'v' THEN 'VIEW' WHEN 'm' THEN 'MATERIALIZED VIEW' WHEN 'S' THEN 'SEQUENCE' WHEN 'f' THEN 'FOREIGN'
+                ELSE 'BASE TABLE' END AS table_type{(isDetailed ? ", pg_get_userbyid(relowner) AS owner" + SizeColumn : "")}
+        FROM {Relations}
+        WHERE relkind IN ({kinds}) AND relpersistence <> 't' AND {pattern.FormatCondition("nspname", "relname")} ORDER BY 1, 2
         """;
 
     private static string ListIndexes(SqlNamePattern pattern, bool isDetailed) => $"""

@@ -43,7 +43,6 @@ public static class SqlClientCommands
             return null;
         var name = words[0].TrimEnd('+') switch
         {
-            "d" when pattern.HasWildcards => "dt",
             "list" => "l",
             "dg" => "du",
             "z" => "dp",

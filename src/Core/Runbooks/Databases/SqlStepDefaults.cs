@@ -27,9 +27,7 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
             return step;
         if (step.SqlSecrets is { } secrets)
             sql = SqlSecretReferences.Mark(sql, database.IsPostgres, secrets);
-        // A stored runbook can expect the row counts of the portable translation.
-        if (request.IsAdHoc || SqlParameterBinder.TranslateClientCommand(sql) is null)
-            step = step with { Command = step.Command with { Argv = [SqlClientCommands.Translate(sql, database.IsPostgres) ?? sql] } };
+        step = step with { Command = step.Command with { Argv = [SqlClientCommands.Translate(sql, database.IsPostgres) ?? sql] } };
         if (inputs.Values.Any(SecretPlaceholder.IsInText))
             step = MarkSecretInputs(step);
         if (!database.IsPostgres && request.Supports(FormatFeature.MySqlScripts))
