@@ -58,7 +58,7 @@ public sealed partial class RowChangeSystemTests
     public async Task UnsavedChange_CascadeHasGrown_ChangesNothing()
     {
         await fixture.QueryAsync(AddManySeats);
-        var run = await StartLargeAsync("DELETE FROM accounts WHERE id = 1");
+        var run = await StartLargeAsync("UPDATE accounts SET id = 7 WHERE id = 1");
         await WaitForApprovalAsync(run);
         await fixture.QueryAsync(AddManySeats);
 
