@@ -14,7 +14,7 @@ internal sealed class SqlResultPrinter(ApiCommandContext call, bool isExpanded =
 
     internal bool HasTables => _writer is not null;
 
-    /// <summary>Whether CSV, JSON or YAML was cut off or altered. A program that reads it does not see the warning.</summary>
+    /// <summary>Whether output for a file or program was cut off or altered. Its reader does not see the warning.</summary>
     internal bool IsExportIncomplete { get; private set; }
 
     internal IReadOnlyList<string> Messages { get; private set; } = [];
@@ -48,7 +48,7 @@ internal sealed class SqlResultPrinter(ApiCommandContext call, bool isExpanded =
                 continue;
             CompleteTable();
             Messages = page.Messages;
-            IsExportIncomplete |= isTruncated && (call.Printer.IsCsv || call.Printer.IsJson);
+            IsExportIncomplete |= isTruncated && (call.Printer.IsCsv || call.Printer.IsJson || !call.Context.IsTerminal);
             PrintMessages(page);
             if (isTruncated)
                 call.Printer.PrintStatus("the result is incomplete, because it exceeds the database's max_result_rows, 16 MiB, or 256 KiB in one row. For all rows, use \\copy");

@@ -55,7 +55,7 @@ public sealed class DatabaseQueryTests(DatabaseInstallationFixture fixture)
     [InlineData("SELECT string_agg(a.status, 'é') FROM orders a, customers b")]
     public async Task Query_AboveLimit_IsCutOffAndStoppedOnServer(string sql)
     {
-        var output = await fixture.RunAsync("sql", "shop", sql);
+        var output = await fixture.RunFailingAsync("sql", "shop", sql);
 
         output.ShouldContain("the result is incomplete");
         output.Length.ShouldBeLessThan(300_000);

@@ -19,7 +19,7 @@ public sealed class MariaDbTargetTests(DatabaseInstallationFixture fixture, Mari
         (await fixture.RunAsync("db", "check", "maria")).ShouldNotContain("Warning");
         (await fixture.RunAsync("sql", "maria", "SELECT * FROM `stock`", "--csv")).ShouldBe("id,n\n1,5\n2,\n");
         (await fixture.RunAsync("sql", "maria", @"\d stock")).ShouldContain("(2 rows)");
-        (await fixture.RunAsync("sql", "maria", "SELECT * FROM seq_1_to_9000000000")).ShouldContain("the result is incomplete");
+        (await fixture.RunFailingAsync("sql", "maria", "SELECT * FROM seq_1_to_9000000000")).ShouldContain("the result is incomplete");
         (await fixture.RunFailingAsync("sql", "maria", "SELECT nope FROM stock")).ShouldContain("Unknown column 'nope'");
         (await fixture.RunFailingAsync("sql", "maria", "SELECT sum(seq % 7) FROM seq_1_to_9000000000", "--timeout", "1s")).ShouldContain("time");
         foreach (var limit in new[] { 1, 2 })
