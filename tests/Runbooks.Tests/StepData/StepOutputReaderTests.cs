@@ -22,6 +22,19 @@ public sealed class StepOutputReaderTests
         problem.ShouldBeNull();
     }
 
+    [Fact]
+    public void List_WithATabInAnItem_IsRefused_UntilItHasTheAdvisedPattern()
+    {
+        const string Text = "a b.csv\tc.csv\r\nd.csv\n";
+        var rule = new StepOutputRule("it", null, null, null) { IsList = true };
+
+        StepOutputReader.ExtractCells(rule, ["a\tb"], out _).ShouldBeNull();
+        StepOutputReader.ExtractValue(rule, Text, out var problem).ShouldBeNull();
+
+        var split = StepOutputReader.ExtractValue(rule with { Pattern = problem!.Split('\'')[1] }, Text, out _);
+        StepOutputReader.ParseList(split!).ShouldBe(["a b.csv", "c.csv", "d.csv"]);
+    }
+
     [Theory]
     [InlineData("{}", "/items", null, "has no value at /items")]
     [InlineData("[1]", "/1", null, "has no value at /1")]

@@ -16,6 +16,7 @@ public static class StepOutputReader
     private const RegexOptions PatternOptions = RegexOptions.NonBacktracking | RegexOptions.Multiline | RegexOptions.CultureInvariant;
 
     private const int SearchLimitMs = 2000;
+    private const string SplitAdvice = @"To split at tabs, give the output `pattern: '[^\t\r\n]+'`";
 
     /// <summary>Returns how long each output of a step may be. Lists share what one result of a worker can hold.</summary>
     public static int GetMaxLength(PlannedStep step, StepOutputRule rule)
@@ -57,7 +58,8 @@ public static class StepOutputReader
             problem = cells.Count == 0 ? "the query returned no rows" : "the query returned several rows. For all of them, set `type: list`";
         if (problem is not null)
             return null;
-        return rule.IsList ? ToList([.. cells.OfType<string>()], out problem) : ExtractValue(rule, cells[0]!, out problem);
+        const string Advice = "Return one row for each item, or replace the tab in the query";
+        return rule.IsList ? ToList([.. cells.OfType<string>()], Advice, out problem) : ExtractValue(rule, cells[0]!, out problem);
     }
 
     private static string? ExtractList(StepOutputRule rule, string text, out string? problem)
@@ -67,11 +69,11 @@ public static class StepOutputReader
             problem = "its JSON value is not an array of strings or numbers";
             if (ParseList(text) is not { } elements)
                 return null;
-            return ToList(rule.Pattern is null ? elements : [.. elements.SelectMany(item => ListMatches(rule, item))], out problem);
+            return ToList(rule.Pattern is null ? elements : [.. elements.SelectMany(item => ListMatches(rule, item))], SplitAdvice, out problem);
         }
 
         var items = rule.Pattern is null ? text.Split('\n').Select(line => line.TrimEnd('\r')) : ListMatches(rule, text);
-        return ToList([.. items.Where(item => item.Length > 0).Take(ListInputExpander.MaxItems + 1)], out problem);
+        return ToList([.. items.Where(item => item.Length > 0).Take(ListInputExpander.MaxItems + 1)], SplitAdvice, out problem);
     }
 
     private static IEnumerable<string> ListMatches(StepOutputRule rule, string text) =>
@@ -79,9 +81,11 @@ public static class StepOutputReader
 
     private static string GetMatchedText(Match match) => match.Groups.Count > 1 ? match.Groups[1].Value : match.Value;
 
-    private static string? ToList(IReadOnlyList<string> items, out string? problem)
+    /// <summary>Tools such as the AWS CLI print several values on a line, and a command would take them for one name.</summary>
+    private static string? ToList(IReadOnlyList<string> items, string tabAdvice, out string? problem)
     {
-        problem = ValidateItems(items);
+        var hasTab = items.Any(item => item.Contains('\t', StringComparison.Ordinal));
+        problem = hasTab ? $"an item contains a tab, so it may be several values. {tabAdvice}" : ValidateItems(items);
         return problem is null ? ListInputExpander.SerializeItems(items) : null;
     }
 
