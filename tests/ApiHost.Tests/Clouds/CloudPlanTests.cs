@@ -55,6 +55,8 @@ public sealed class CloudPlanTests(ApiFixture fixture)
         "aws s3 sync s3://a s3://b --delete",
         "aws s3 sync s3://a s3://b \"$(cat options)\"",
         "aws s3 sync s3://a $(cat rest)",
+        "mkdir out && date >out/index.html && aws s3 sync out s3://site --delete",
+        "aws s3 sync s3://a copy && aws s3 sync copy s3://b --delete",
         "aws s3 $(cat verb) s3://b/x",
         "aws --region $(cat region) s3 ls",
         "aws ec2 terminate-instances --instance-ids i-1",
@@ -68,6 +70,9 @@ public sealed class CloudPlanTests(ApiFixture fixture)
     [Fact]
     public Task LocalPath_IsRefused() => AssertPlansAsync("local_path", "aws-prod",
         "aws s3 sync . s3://site --delete",
+        "aws s3 sync \"$PWD\" s3://site --delete",
+        "gcloud storage rsync -r --delete-unmatched-destination-objects -u . gs://site",
+        "date >stamp && aws s3 sync . s3://site --delete",
         "aws s3 sync --delete --exclude '*.map' dist s3://site",
         "aws s3 mv s3://b/x .",
         "aws s3 cp s3://b/x out.txt",

@@ -71,6 +71,23 @@ public sealed class CommandFolderTests(CloudInstallationFixture fixture)
     }
 
     [CloudFact]
+    public async Task File_AfterAChangeOfDirectory_IsFoundThere()
+    {
+        var folder = fixture.CreateFolder(("envs/prod/prod.tfvars", "size = 1"), ("envs/common.tfvars", "size = 2"));
+        string[] commands =
+        [
+            "tofu -chdir=envs/prod plan -var-file=prod.tfvars",
+            "cd envs/prod && tofu plan -var-file=../common.tfvars",
+            "for name in prod; do (cd envs/$name; tofu plan -var-file=prod.tfvars); done",
+        ];
+
+        foreach (var command in commands)
+            await fixture.Client.CancelSessionAsync(await fixture.RequestAsync("aws-prod", "--folder", folder, "--", command));
+        (await fixture.RunFailingAsync("do", "aws-prod", "--folder", folder, "--", "cd envs && tofu plan -var-file=prod.tfvars"))
+            .ShouldContain("does not contain prod.tfvars");
+    }
+
+    [CloudFact]
     public async Task FileArgument_WithASecret_IsNotSentUnasked()
     {
         var folder = fixture.CreateFolder(("value.json", """{"username":"shop","password":"planted-Hunter22"}"""));

@@ -52,7 +52,8 @@ internal sealed class CommandFolderLoader(IInputFileStore files, IClusterFormat 
 
         var archive = new FolderContent(content);
         string[] texts = [command.Text, command.Rollback ?? ""];
-        folder = folder with { Scripts = archive.ListShellScripts(texts), NamedPaths = archive.ListNamedPaths(texts) };
+        var scripts = archive.ListShellScripts(texts);
+        folder = folder with { Scripts = scripts, NamedPaths = archive.ListNamedPaths(texts.Concat(scripts.Select(script => script.Value))) };
 
         // The scripts become part of the plan, like the text of a command.
         foreach (var script in folder.Scripts)

@@ -37,6 +37,10 @@ internal sealed class ShellValueResolver(ParsedScript script, ShellEnvironment? 
             .DistinctBy(form => string.Join(UnknownPart, form.Select(word => (word.Splits ? "*" : word.Dynamic ? "?" : "=") + word.Text)))];
     }
 
+    /// <summary>Returns every form of the words, including the written one if a variable can be unknown.</summary>
+    public List<List<ShellWord>> ListAllForms(IReadOnlyList<ShellWord> words, ShellSite site) =>
+        Enumerate(evaluation => evaluation.ExpandWords(words, site));
+
     /// <summary>Returns the environment of a script that a command starts.</summary>
     /// <param name="isDeferred">Whether the script runs later, as a trap does, and so also sees later assignments.</param>
     public ShellEnvironment CreateEnvironment(ShellSite site, bool isDeferred)

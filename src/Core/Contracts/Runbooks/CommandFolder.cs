@@ -9,6 +9,7 @@ namespace Cavra.Actors.Runbooks;
 public sealed record CommandFolder(string Name, string Sha256)
 {
     public const int MaxListedPaths = 100;
+    public const int MaxNamedPaths = 1000;
 
     /// <summary>The archive's size in bytes.</summary>
     [Id(0)] public long Size { get; init; }
@@ -25,6 +26,6 @@ public sealed record CommandFolder(string Name, string Sha256)
     /// <summary>The path and text of each shell script that the command names, directly or through another script.</summary>
     [Id(4)] public ImmutableArray<NamedValue> Scripts { get; init; } = [];
 
-    /// <summary>The files and directories whose names occur in the command. Empty if the archive is too large to read.</summary>
+    /// <summary>The files and directories whose names occur in the command or its scripts. Empty if the archive is too large to read.</summary>
     [Id(5)] public ImmutableArray<string> NamedPaths { get; init; } = [];
 }

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Paths;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
@@ -14,7 +15,6 @@ public sealed partial class FolderContent
     internal const int MaxScripts = 20;
 
     private const int MaxAnalyzedLength = 4 * NamedScript.MaxShownBytes;
-    private const int MaxNamedPaths = 1000;
 
     private readonly Dictionary<string, FolderFile> _files = new(StringComparer.Ordinal);
     private readonly HashSet<string> _paths = new(StringComparer.Ordinal);
@@ -51,12 +51,12 @@ public sealed partial class FolderContent
         return scripts.ToImmutable();
     }
 
-    /// <summary>Lists the files and directories whose names occur in the commands.</summary>
+    /// <summary>Lists the files and directories whose names occur in the commands. After a <c>cd</c>, a path occurs in parts.</summary>
     public ImmutableArray<string> ListNamedPaths(IEnumerable<string> commands)
     {
         var text = string.Join('\n', commands);
-        var named = _paths.Where(path => path.Length > 0 && text.Contains(path, StringComparison.Ordinal));
-        return [.. named.Order(StringComparer.Ordinal).Take(MaxNamedPaths)];
+        var named = _paths.Where(path => path.Length > 0 && path.Split('/').All(name => text.Contains(name, StringComparison.Ordinal)));
+        return [.. named.Order(StringComparer.Ordinal).Take(CommandFolder.MaxNamedPaths)];
     }
 
     internal static string Normalize(string path) => Path.GetFullPath("/" + path).Trim('/');

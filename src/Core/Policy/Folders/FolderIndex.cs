@@ -34,6 +34,14 @@ public sealed class FolderIndex
     public static FolderIndex FromScripts(IEnumerable<NamedValue> scripts) =>
         new([.. scripts.Select(script => new FolderFile(script.Name, Encoding.UTF8.GetBytes(script.Value), IsExecutable: true))]);
 
+    internal Dictionary<string, string> ListShellScripts() =>
+        _scripts.Where(file => file.IsShellScript).DistinctBy(file => file.Path, StringComparer.Ordinal)
+            .ToDictionary(file => file.Path, file => file.ReadText(), StringComparer.Ordinal);
+
+    /// <summary>Returns whether the path is a text file, or a directory with one.</summary>
+    internal bool ContainsPath(string path) =>
+        _byName.SelectMany(files => files).Any(file => (file.Path + "/").StartsWith(path + "/", StringComparison.Ordinal));
+
     internal List<FolderFile> FindByPath(string path) => [.. _byName[path[(path.LastIndexOf('/') + 1)..]].Where(file => file.Path == path)];
 
     /// <summary>Lists the files that a path can mean in any directory, also after a copy. A wildcard matches only scripts.</summary>

@@ -10,6 +10,7 @@ using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Clouds.Transfers;
 using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
@@ -154,6 +155,11 @@ public sealed record CompileRequest : PlanningRequest
         new[] { PolicyQuestion.ForStep(step, Profile), PolicyQuestion.ForRollback(step, Profile) }
             .OfType<PolicyQuestion>()
             .Select(question => question.AnalyzeCommand(Policy));
+
+    internal override SentFolder? FindFolder(PlannedStep step) =>
+        step.TypedFolder is null && StepFolder.FindArchive(step) is { } archive && Folders?.GetValueOrDefault(archive.Sha256) is { } index
+            ? new(index.ListShellScripts(), index.ContainsPath)
+            : SentFolder.FromStep(step);
 
     internal override IReadOnlySet<string> ShellBuiltins => Policy.ShellBuiltins;
 

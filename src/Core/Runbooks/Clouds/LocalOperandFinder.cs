@@ -1,12 +1,12 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Spelling;
+using Cavra.Actors.Runbooks.Clouds.Transfers;
 
 namespace Cavra.Actors.Runbooks.Clouds;
 
 /// <summary>A word of a command that names a path on the machine where it runs.</summary>
-/// <param name="MovesData">Whether the command deletes the remote copy of what it writes there.</param>
-internal sealed record LocalOperand(ShellWord Word, bool IsDestination, bool MovesData = false);
+internal sealed record LocalOperand(ShellWord Word, bool IsDestination);
 
 /// <summary>
 /// Finds the local paths in a call of a cloud's program. It knows only the conventions that such programs share: a transfer has a URL on one
@@ -18,19 +18,11 @@ internal static class LocalOperandFinder
 
     private static readonly FrozenSet<string> Streams = WordSet.FromText("- /dev/stdin /dev/stdout /dev/stderr /dev/null");
 
-    // Other options count as switches, unless the command has two URLs without their values.
-    private static readonly FrozenSet<string> TransferValueOptions = WordSet.FromText("""
-        --exclude --include --acl --region --endpoint-url --output --query --storage-class --content-type --cache-control --content-encoding
-        --content-disposition --content-language --expires --metadata --metadata-directive --sse --sse-kms-key-id --source-region --grants
-        --expected-size --request-payer --page-size --copy-props --checksum-algorithm --cli-read-timeout --cli-connect-timeout --project
-        -a -h -j -o -s -u -x -y -z
-        """);
-
     public static IEnumerable<LocalOperand> Find(AnalyzedCommand command)
     {
         var words = command.Arguments;
         var verb = words.ToList().FindIndex(word => !word.Dynamic && TransferVerbs.Contains(word.Text));
-        var found = verb >= 0 && words.Skip(verb).Any(IsUrl) ? FindInTransfer(words, verb) : FindInArguments(command);
+        var found = verb >= 0 && words.Skip(verb).Any(IsUrl) ? FindInTransfer(command, verb) : FindInArguments(command);
         return found.Where(operand => !Streams.Contains(operand.Word.Text));
     }
 
@@ -41,15 +33,15 @@ internal static class LocalOperandFinder
         var verb = words.ToList().FindIndex(word => word is { Dynamic: false, Text: "sync" or "rsync" });
         if (verb < 0)
             return false;
-        var operands = ListOperands(words, verb).ConvertAll(index => words[index]);
+        var operands = ListOperands(words, verb, TransferSyntax.For(command.Program)).ConvertAll(index => words[index]);
         return words.Skip(verb).Any(word => word.Splits || (word.Dynamic && MayTakeValue(word)))
             || (operands.Count > 2 && operands.Exists(word => word.Dynamic && !IsUrl(word)));
     }
 
-    private static List<int> ListOperands(IReadOnlyList<ShellWord> words, int verb) =>
+    private static List<int> ListOperands(IReadOnlyList<ShellWord> words, int verb, TransferSyntax syntax) =>
     [
         .. Enumerable.Range(verb + 1, words.Count - verb - 1)
-            .Where(index => !IsOption(words[index]) && !TransferValueOptions.Contains(words[index - 1].Text)),
+            .Where(index => !IsOption(words[index]) && !syntax.ValueOptions.Contains(words[index - 1].Text)),
     ];
 
     private static bool IsUrl(ShellWord word) => word.Text.Contains("://", StringComparison.Ordinal) && FindFileUrl(word) is null;
@@ -58,19 +50,20 @@ internal static class LocalOperandFinder
 
     private static bool MayTakeValue(ShellWord word) => IsOption(word) && !word.Text.Contains('=', StringComparison.Ordinal);
 
-    private static IEnumerable<LocalOperand> FindInTransfer(IReadOnlyList<ShellWord> words, int verb)
+    private static IEnumerable<LocalOperand> FindInTransfer(AnalyzedCommand command, int verb)
     {
-        var operands = ListOperands(words, verb);
-        var certain = operands.FindAll(index => IsUrl(words[index]) || !MayTakeValue(words[index - 1]));
+        var words = command.Arguments;
+        var syntax = TransferSyntax.For(command.Program);
+        var operands = ListOperands(words, verb, syntax);
+
+        // Unknown options count as switches, unless the command has two operands without their values.
+        var certain = operands.FindAll(index => IsUrl(words[index]) || !syntax.MayTakeValue(words[index - 1]));
         if (certain.Count >= 2)
             operands = certain;
 
         // A word that is computed entirely may be a URL.
-        return operands.Where(index => !IsUrl(words[index]) && (!words[index].Dynamic || words[index].IsPattern)).Select(index =>
-        {
-            var isDestination = index == operands[^1] && operands.Count > 1;
-            return new LocalOperand(FindFileUrl(words[index]) ?? words[index], isDestination, isDestination && words[verb].Text == "mv");
-        });
+        return operands.Where(index => !syntax.IsRemote(words[index]) && (!words[index].Dynamic || words[index].IsPattern))
+            .Select(index => new LocalOperand(FindFileUrl(words[index]) ?? words[index], index == operands[^1] && operands.Count > 1));
     }
 
     private static IEnumerable<LocalOperand> FindInArguments(AnalyzedCommand command)

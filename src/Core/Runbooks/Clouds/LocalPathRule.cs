@@ -1,5 +1,6 @@
 using Cavra.Actors.Clouds;
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Clouds.Transfers;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
@@ -7,76 +8,79 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Clouds;
 
 /// <summary>
-/// Refuses a command that would take the worker's directory for its author's. There, <c>aws s3 sync . s3://site --delete</c> would empty the
-/// bucket, and <c>aws s3 mv s3://b/x .</c> would lose the only copy.
+/// Refuses a command that would take the worker's directory for its author's. It accepts what it cannot tell, and leaves the transfers that
+/// could then lose data to <see cref="TransferRule"/>.
 /// </summary>
-internal sealed class LocalPathRule(PlannedStep step, bool isTyped)
+internal sealed class LocalPathRule(PlannedStep step, PlanningRequest request)
 {
     private const string Redirection = "(write)";
 
     private readonly string[] _programs = PlannedCloud.From(step.Target)!.Programs;
+    private readonly TransferRule _transfers = new(step, request.FindFolder(step), request.IsAdHoc);
 
-    public string? FindProblem(PlanningRequest request)
+    public string? FindProblem()
     {
-        var problem = request.AnalyzeCommandAndRollback(step).Select(FindProblem).FirstOrDefault(found => found is not null);
-        return problem
-            ?? (step.TypedFolder?.Scripts ?? []).Select(script => FindLostData(script, request)).FirstOrDefault(found => found is not null);
+        var lostData = _transfers.FindProblem();
+        return request.AnalyzeCommandAndRollback(step).Select(FindProblem).FirstOrDefault(found => found is not null) ?? lostData;
     }
 
     private string? FindProblem(CommandAnalysisResult facts)
     {
         var written = facts.Commands.Where(command => command.Program == Redirection).SelectMany(command => command.Arguments)
             .Where(word => !word.Dynamic && !word.Text.StartsWith("/dev/", StringComparison.Ordinal)).Select(word => word.Text).ToList();
-        foreach (var operand in ListOperands(facts).Where(operand => operand.IsDestination || !written.Contains(operand.Word.Text)))
+        foreach (var command in facts.Commands.Where(command => _programs.Contains(command.Program)))
         {
-            if ((isTyped ? CheckTypedOperand(operand) : CheckRunbookOperand(operand)) is { } problem)
+            var directory = FindDirectory(command, facts);
+            var problem = LocalOperandFinder.Find(command)
+                .Where(operand => !_transfers.IsOwnFile(operand.Word.Text) && (operand.IsDestination || !written.Contains(operand.Word.Text)))
+                .Select(operand => request.IsAdHoc ? CheckTypedOperand(operand, directory) : CheckRunbookOperand(operand, directory))
+                .FirstOrDefault(found => found is not null);
+            if (problem is not null)
                 return problem;
         }
 
         var words = facts.Commands.Where(command => command.Program != Redirection).SelectMany(command => command.Arguments).ToList();
-        var unused = written.Find(file => !words.Exists(word => word.Text.EndsWith(file, StringComparison.Ordinal)));
-        return isTyped && unused is not null ? DescribeDestination(unused) : null;
+        var unused = written.Find(file => !_transfers.IsOwnFile(file) && !words.Exists(word => word.Text.EndsWith(file, StringComparison.Ordinal)));
+        return request.IsAdHoc && unused is not null ? DescribeDestination(unused) : null;
     }
 
-    private IEnumerable<LocalOperand> ListOperands(CommandAnalysisResult facts) =>
-        facts.Commands.Where(command => _programs.Contains(command.Program)).SelectMany(LocalOperandFinder.Find);
+    /// <summary>Returns the directory in which the program looks for its files, or null if that is not known.</summary>
+    private string? FindDirectory(AnalyzedCommand command, CommandAnalysisResult facts)
+    {
+        var hasMoved = facts.Commands.Any(
+            other => other.Program is "cd" or "pushd" || (other.Program == "env" && ScriptDirectories.FindOption("env", other.Arguments) is not null));
+        var directory = hasMoved ? command.Directory : step.WorkingDirectory;
+        if (ScriptDirectories.FindOption(command.Program, command.Arguments) is not { } option)
+            return directory;
+        return option.Dynamic || directory is null ? null : WorkerPath.Combine(directory, option.Text);
+    }
 
-    private string? CheckTypedOperand(LocalOperand operand)
+    private string? CheckTypedOperand(LocalOperand operand, string? directory)
     {
         var path = operand.Word.Text;
         if (operand.IsDestination)
             return DescribeDestination(path);
         if (step.TypedFolder is not { } folder)
             return $"The command reads {path} on your machine, but it runs on a worker. Send the files with --folder DIR, and name them relative to it.";
+        if (directory is null && path is not ['/' or '~', ..])
+            return null;
 
-        var full = Path.GetFullPath(path, StepFolder.CopyPath).TrimEnd('/');
-        if (!StepFolder.IsInCopy(full) || path.StartsWith('~'))
+        // The `cd` may be conditional, and the value of -chdir is itself relative to the start.
+        string[] candidates = [WorkerPath.Combine(directory ?? "/", path), WorkerPath.Combine(StepFolder.CopyPath, path)];
+        var inCopy = candidates.Where(StepFolder.IsInCopy).ToList();
+        if (inCopy.Count == 0)
             return $"{path} is outside the folder {folder.Name}. Name files relative to the folder.";
-        var isSent = full == StepFolder.CopyPath || folder.NamedPaths.Contains(full[(StepFolder.CopyPath.Length + 1)..]);
-        return isSent || operand.Word.IsPattern || folder.Size > InputFile.MaxBytes ? null : $"The folder {folder.Name} does not contain {path}.";
+        return operand.Word.IsPattern || inCopy.Exists(SentFolder.FromStep(step)!.Contains) ? null : $"The folder {folder.Name} does not contain {path}.";
     }
 
-    /// <summary>An author who writes <c>/work</c> or sets <c>cwd</c> means the worker.</summary>
-    private string? CheckRunbookOperand(LocalOperand operand)
+    /// <summary>An author who writes <c>/work</c>, sets <c>cwd</c> or changes the directory means the worker.</summary>
+    private string? CheckRunbookOperand(LocalOperand operand, string? directory)
     {
         var path = operand.Word.Text;
-        if (path.StartsWith('/') || path.Contains("{{", StringComparison.Ordinal))
+        if (directory != WorkerPath.Work || _transfers.HasChangedDirectory || path.StartsWith('/') || TransferRule.IsPending(step, path))
             return null;
-        if (step.WorkingDirectory == "/work")
-            return $"The command names the local path {path}, but the step has no folder. Add `folder`, or write /work/... for the files of this run.";
-        return operand.MovesData && StepFolder.IsInCopy(step.WorkingDirectory) ? DescribeMove("The command", path) : null;
+        return $"The command names the local path {path}, but the step has no folder. Add `folder`, or write /work/... for the files of this run.";
     }
-
-    /// <summary>A script can build its own files, and download others for its own use.</summary>
-    private string? FindLostData(NamedValue script, PlanningRequest request)
-    {
-        var asStep = step with { Command = new() { Argv = [script.Value], Shell = true }, Rollback = null };
-        var move = request.AnalyzeCommandAndRollback(asStep).SelectMany(ListOperands).FirstOrDefault(operand => operand.MovesData);
-        return move is null ? null : DescribeMove($"The script {script.Name}", move.Word.Text);
-    }
-
-    private static string DescribeMove(string subject, string path) =>
-        $"{subject} moves data to {path} on the worker, which is deleted when the command ends. Copy the data instead.";
 
     private static string DescribeDestination(string path) =>
         $"The command would write {path} on a worker, where it is deleted when the command ends. "

@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Clouds.Transfers;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
@@ -90,4 +91,7 @@ public abstract record PlanningRequest
     internal abstract bool IsGrantablePodRead(PlannedStep step);
 
     internal abstract IEnumerable<CommandAnalysisResult> AnalyzeCommandAndRollback(PlannedStep step);
+
+    /// <summary>Returns what is known about the folder of the step, or null if it has none.</summary>
+    internal abstract SentFolder? FindFolder(PlannedStep step);
 }

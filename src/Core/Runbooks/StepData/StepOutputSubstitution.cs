@@ -1,3 +1,5 @@
+using Cavra.Actors.Clouds;
+using Cavra.Actors.Runbooks.Clouds.Transfers;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
@@ -128,6 +130,13 @@ public static class StepOutputSubstitution
             .FirstOrDefault(p => p is not null);
         if (problem is null && template.FillsHostChange)
             HostChangeFiller.Fill(SubstituteCommands(step, template, values, hosts), out problem);
+        if (problem is null && PlannedCloud.From(step.Target) is not null)
+        {
+            problem = TransferRule.FindProblemWithOutputs(
+                SubstituteCommands(step, template, values, hosts),
+                () => SubstituteCommands(step, template, [.. template.Needs.Select(name => new NamedValue(name, name))], hosts));
+        }
+
         return problem;
     }
 
