@@ -33,7 +33,7 @@ internal sealed class CloudCommandHandler(StepCommandRunner commands, NetworkTar
             VerifyPrograms(cloud);
 
         var networks = cloud.PrivateNetworks.Select(text => IPNetwork.Parse(text));
-        var proxy = cloud.Patterns.Any() ? new PatternProxy([.. cloud.Patterns], new([.. networks]), resolver) : null;
+        var proxy = cloud.Patterns.Any() ? new PatternProxy(ListEndpoints(invocation.Step, cloud), new([.. networks]), resolver) : null;
         var login = await logins.LogInAsync(invocation.Step, cloud, cancellationToken);
         var step = Confine(login.Step, cloud);
         var isIsolated = planned.IsProvenReadOnly && planned.Login != TargetLogins.None;
@@ -70,13 +70,16 @@ internal sealed class CloudCommandHandler(StepCommandRunner commands, NetworkTar
         .Where(file => file.Exists)
         .Any(file => file.ResolveLinkTarget(returnFinalTarget: true) is not { } target || target.FullName.StartsWith("/usr/", StringComparison.Ordinal));
 
+    private static ImmutableArray<string> ListEndpoints(StepExecution step, PlannedCloud cloud) =>
+        [.. step.Network.RemoveAll(EndpointPattern.IsPattern), .. cloud.Patterns];
+
     private static StepExecution Confine(StepExecution step, PlannedCloud cloud)
     {
         var exact = step.Network.RemoveAll(EndpointPattern.IsPattern);
         var environment = step.Environment.SetItems(ListProviderDefaults(cloud)).SetItems(cloud.Variables).SetItem("HOME", Home);
         if (cloud.Patterns.Any())
         {
-            var direct = string.Join(',', exact.Select(endpoint => endpoint[..endpoint.LastIndexOf(':')]).Append("localhost").Distinct());
+            var direct = PatternProxy.FormatDirectHosts(ListEndpoints(step, cloud));
             environment = environment.SetItems(
                 [new("HTTPS_PROXY", PatternProxy.Url), new("https_proxy", PatternProxy.Url), new("NO_PROXY", direct), new("no_proxy", direct)]);
         }

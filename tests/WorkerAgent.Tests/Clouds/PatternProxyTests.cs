@@ -61,11 +61,29 @@ public sealed class PatternProxyTests
     public Task Request_ThatIsTooLong_IsRefused() =>
         AssertRefusedAsync(CreateProxy("52.216.0.1"), "CONNECT s3.cloud.example:443 HTTP/1.1\r\n" + new string('x', 9000));
 
-    private PatternProxy CreateProxy(string addresses)
+    [Theory]
+    [InlineData("*.cloud.example:443", "other.example,localhost")]
+    [InlineData("*.s3.cloud.example:443", "other.example,localhost")]
+    [InlineData("*.example:443", "localhost")]
+    [InlineData("*.mycloud.example:443", "cloud.example,other.example,localhost")]
+    public void DirectHosts_OmitANameWhoseSubdomainsNeedTheProxy(string pattern, string expected) =>
+        PatternProxy.FormatDirectHosts(["cloud.example:443", "other.example:443", pattern]).ShouldBe(expected);
+
+    [Fact]
+    public async Task Connect_ToAnExactEndpoint_CanReachAPrivateAddress()
+    {
+        using var inside = new MemoryConnection("CONNECT cloud.example:443 HTTP/1.1\r\n\r\n");
+
+        using var outside = await CreateProxy("192.168.1.1", "cloud.example:443").NegotiateAsync(inside, CancellationToken.None);
+
+        _connections.ShouldBe([new IPEndPoint(IPAddress.Parse("192.168.1.1"), 443)]);
+    }
+
+    private PatternProxy CreateProxy(string addresses, params string[] exact)
     {
         var resolver = new NetworkTargetResolver(
             EgressAddressPolicy.Default, (_, _) => Task.FromResult(Array.ConvertAll(addresses.Split(' '), IPAddress.Parse)));
-        return new(["*.cloud.example:443"], new([IPNetwork.Parse("10.20.0.0/16")]), resolver)
+        return new(["*.cloud.example:443", .. exact], new([IPNetwork.Parse("10.20.0.0/16")]), resolver)
         {
             Connect = (endpoint, _) =>
             {

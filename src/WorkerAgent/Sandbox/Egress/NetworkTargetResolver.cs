@@ -34,6 +34,9 @@ internal sealed class NetworkTargetResolver(EgressAddressPolicy rules, Func<stri
         return IPAddress.TryParse(parts.Host, out var address) && rules.GetDenialReason(address) is { } reason ? $"{target} is {reason}" : null;
     }
 
+    /// <summary>Returns why a listed target may not have this address, or null.</summary>
+    internal string? GetDenialReason(IPAddress address) => rules.GetDenialReason(address);
+
     /// <summary>Resolves each target and pins it to one address, preferring IPv4.</summary>
     /// <exception cref="SandboxException">A target is, or resolves to, an address that steps may not reach.</exception>
     internal async Task<ResolvedNetworkTargets> ResolveTargetsAsync(ImmutableArray<string> targets, CancellationToken cancellationToken)

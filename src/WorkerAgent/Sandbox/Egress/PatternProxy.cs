@@ -6,10 +6,10 @@ using Cavra.Actors.Targets;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 /// <summary>
-/// Answers the <c>CONNECT</c> requests of one step, for the names that its endpoint patterns cover. It connects to the very address that it
+/// Answers the <c>CONNECT</c> requests of one step, for the names that its endpoints cover. It connects to the very address that it
 /// has checked, and never sees inside the connection.
 /// </summary>
-internal sealed class PatternProxy(ImmutableArray<string> patterns, PatternAddressPolicy addresses, NetworkTargetResolver resolver)
+internal sealed class PatternProxy(ImmutableArray<string> endpoints, PatternAddressPolicy addresses, NetworkTargetResolver resolver)
 {
     /// <summary>The proxy's address inside the sandbox.</summary>
     internal const string Url = "http://127.0.0.1:61984";
@@ -24,6 +24,17 @@ internal sealed class PatternProxy(ImmutableArray<string> patterns, PatternAddre
 
     /// <summary>Opens the outside connection. Tests replace it.</summary>
     internal Func<IPEndPoint, CancellationToken, Task<IProxyConnection>> Connect { get; init; } = ConnectSocketAsync;
+
+    /// <summary>Returns the value of <c>NO_PROXY</c>. A name in it also covers its subdomains, so none may overlap a pattern.</summary>
+    internal static string FormatDirectHosts(ImmutableArray<string> endpoints)
+    {
+        var patterns = endpoints.Where(EndpointPattern.IsPattern).ToList();
+        var hosts = endpoints.Except(patterns, StringComparer.Ordinal).Select(GetHost).Where(host => !patterns.Exists(
+            pattern => EndpointPattern.CoversName(pattern, host) || GetHost(pattern).EndsWith("." + host, StringComparison.OrdinalIgnoreCase)));
+        return string.Join(',', hosts.Append("localhost").Distinct(StringComparer.Ordinal));
+
+        static string GetHost(string endpoint) => endpoint[..endpoint.LastIndexOf(':')];
+    }
 
     internal PinnedNetworkTarget CreateTarget() => new("127.0.0.1", IPAddress.Loopback, new Uri(Url).Port) { Negotiate = NegotiateAsync };
 
@@ -93,7 +104,8 @@ internal sealed class PatternProxy(ImmutableArray<string> patterns, PatternAddre
 
     private async Task<IProxyConnection> ConnectToNameAsync(string name, int port, CancellationToken cancellationToken)
     {
-        if (!patterns.Any(pattern => EndpointPattern.Covers(pattern, name, port)))
+        var isExact = endpoints.Contains(FormattableString.Invariant($"{name}:{port}"), StringComparer.OrdinalIgnoreCase);
+        if (!isExact && !endpoints.Where(EndpointPattern.IsPattern).Any(pattern => EndpointPattern.Covers(pattern, name, port)))
             throw new IOException($"{name}:{port} is not one of the cloud's endpoints");
         if (resolver.GatewayPorts.Contains(port))
             throw new IOException(EgressAddressPolicy.FormatGatewayPortError(name, port));
@@ -101,7 +113,7 @@ internal sealed class PatternProxy(ImmutableArray<string> patterns, PatternAddre
         var found = await resolver.LookUpAddressesAsync(name, cancellationToken);
         foreach (var address in found)
         {
-            if (addresses.GetDenialReason(address) is { } reason)
+            if ((isExact ? resolver.GetDenialReason(address) : addresses.GetDenialReason(address)) is { } reason)
                 throw new IOException($"{name} resolves to {address}, which is {reason}");
         }
 
