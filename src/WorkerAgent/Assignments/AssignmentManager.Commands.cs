@@ -123,8 +123,15 @@ internal sealed partial class AssignmentManager
             outbox.Enqueue(new AckFrame { MessageId = cancel.MessageId, IdempotencyKey = cancel.IdempotencyKey });
             // With a step number, only that step is stopped and the session may continue here with a rollback. Without one, the assignment
             // ends.
-            if (cancel.StepNumber is not { } step || assignment.Current?.Key.Step == step)
-                CancelCurrentCommand(assignment);
+            if (assignment.Current is { } execution && (cancel.StepNumber ?? execution.Key.Step) == execution.Key.Step)
+            {
+                execution.StopSource.Cancel();
+                // A run that ends while it waits for its step to stop was cancelled a second time.
+                if (cancel.StepNumber is null && execution.IsStopRequested)
+                    execution.KillSource.Cancel();
+                execution.IsStopRequested |= cancel.StepNumber is not null;
+            }
+
             if (cancel.StepNumber is null)
             {
                 assignment.ShouldRetainFiles = cancel.KeepFiles;

@@ -63,6 +63,12 @@ internal sealed class ActiveStepExecution(StepKey key) : IDisposable
 
     internal CancellationTokenSource StopSource { get; } = new();
 
+    /// <inheritdoc cref="Execution.StepExecution.KillRequested"/>
+    internal CancellationTokenSource KillSource { get; } = new();
+
+    /// <summary>Whether the server has asked to stop this step, and waits for its result.</summary>
+    internal bool IsStopRequested { get; set; }
+
     internal ImmutableArray<PlannedStep> EarlierSteps { get; init; } = [];
 
     /// <summary>The planned steps that follow this step.</summary>
@@ -103,5 +109,9 @@ internal sealed class ActiveStepExecution(StepKey key) : IDisposable
             StopSource.Cancel();
     }
 
-    public void Dispose() => StopSource.Dispose();
+    public void Dispose()
+    {
+        StopSource.Dispose();
+        KillSource.Dispose();
+    }
 }

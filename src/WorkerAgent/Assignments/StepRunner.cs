@@ -236,6 +236,7 @@ internal sealed partial class StepRunner(
     {
         if (command.Estimate is not null)
             prepared = prepared with { ExtendEstimate = () => ExtendEstimate(execution) };
+        prepared = prepared with { KillRequested = execution.KillSource.Token };
         var running = executor.RunStepAsync(prepared, new ReportingStepObserver(this, command, execution), execution.StopSource.Token);
         // Overlaps with the journal write and the start of the command.
         prepared.Redactor.PrepareMatcher();

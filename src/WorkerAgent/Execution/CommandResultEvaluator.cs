@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Hosts.Commands;
@@ -75,7 +76,7 @@ internal static class CommandResultEvaluator
                 Reason = failure.Reason,
                 Detail = stopInfo.Cause == StepStopCause.None ? failure.Detail : $"{FormatStopReason(running, stopInfo)}; {failure.Detail}",
             };
-        if (stopInfo is { WasGraceful: true, Cause: not StepStopCause.None } && running.Step.Planned is { GraceSeconds: > 0 })
+        if (stopInfo is { WasGraceful: true, Cause: not StepStopCause.None } && StepGrace.GetSeconds(running.Step.Planned) > 0)
             return CreateStoppedResult(running, stopInfo) with
             {
                 ExitCode = exitCode,

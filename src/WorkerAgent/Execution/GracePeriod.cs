@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.Model;
+
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>Keeps a stopped step's output and artifacts flowing while its command saves its state.</summary>
@@ -8,16 +10,19 @@ internal sealed class GracePeriod : IDisposable
 
     private readonly CancellationTokenSource? _source;
     private readonly CancellationTokenRegistration _registration;
+    private readonly CancellationTokenRegistration _killRegistration;
 
     internal GracePeriod(StepExecution step, TimeProvider time, CancellationToken stopRequest)
     {
         Ended = stopRequest;
-        if (step.Planned is not { GraceSeconds: > 0 } planned)
+        var seconds = StepGrace.GetSeconds(step.Planned);
+        if (seconds == 0)
             return;
 
         var source = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
         _source = source;
-        _registration = stopRequest.Register(() => source.CancelAfter(TimeSpan.FromSeconds(planned.GraceSeconds) + UploadTime));
+        _registration = stopRequest.Register(() => source.CancelAfter(TimeSpan.FromSeconds(seconds) + UploadTime));
+        _killRegistration = step.KillRequested.Register(source.Cancel);
         Ended = source.Token;
     }
 
@@ -27,6 +32,7 @@ internal sealed class GracePeriod : IDisposable
     public void Dispose()
     {
         _registration.Dispose();
+        _killRegistration.Dispose();
         _source?.Dispose();
     }
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Terminals;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
@@ -114,7 +115,7 @@ internal sealed class StepCommandRunner
         // A host that has not run this script may run a forced command instead of a shell.
         if (started.Running.Process is RemoteCommandProcess { NextShell: { } nextShell } && result.HasStartedOnHost)
             nextShell.Start();
-        var stopUploads = step.Planned is { GraceSeconds: > 0 } ? step.GraceEnded : cancellationToken;
+        var stopUploads = StepGrace.GetSeconds(step.Planned) > 0 ? step.GraceEnded : cancellationToken;
         if (invocation.HostOutputReader is null && step.Uploader is { } uploader)
             result = await _artifacts.SaveArtifactsAsync(uploader, step, invocation.Host, result, invocation.Pump, stopUploads);
         if (started.Running.Launch.Connection is { } connection && !invocation.KeepsConnection

@@ -49,6 +49,9 @@ internal sealed record StepExecution
     /// <inheritdoc cref="GracePeriod.Ended"/>
     internal CancellationToken GraceEnded { get; init; }
 
+    /// <summary>Canceled when a stopped step must not use the rest of its grace period.</summary>
+    internal CancellationToken KillRequested { get; init; }
+
     internal ImmutableArray<string> Writable { get; init; } = [];
 
     /// <summary>The paths of <see cref="Writable"/> that are mounted read-only, because the step is read-only.</summary>

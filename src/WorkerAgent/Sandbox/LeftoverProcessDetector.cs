@@ -48,8 +48,9 @@ internal sealed class LeftoverProcessDetector : IDisposable
 
     /// <summary>Waits for the command to exit, then resumes the monitor so that the sandbox shuts down.</summary>
     /// <param name="ignoredName">The name of processes that are killed without a grace period and are not reported.</param>
+    /// <param name="isInterrupted">Whether to wait for the others until they are killed. A shell can exit while its program is still saving.</param>
     /// <returns>The names of the processes that were still running. Empty if the sandbox was killed.</returns>
-    internal async Task<ImmutableArray<string>> WaitForLeftoverProcessesAsync(string? ignoredName)
+    internal async Task<ImmutableArray<string>> WaitForLeftoverProcessesAsync(string? ignoredName, Func<bool> isInterrupted)
     {
         try
         {
@@ -59,7 +60,7 @@ internal sealed class LeftoverProcessDetector : IDisposable
             while (true)
             {
                 var names = GetLeftoverProcessNames().RemoveAll(name => name == ignoredName);
-                if (names.IsEmpty || Environment.TickCount64 - exitedAt >= GracePeriod.TotalMilliseconds)
+                if (names.IsEmpty || (Environment.TickCount64 - exitedAt >= GracePeriod.TotalMilliseconds && !isInterrupted()))
                     return names;
                 // Init does not exit while an ignored process is running, so poll as well.
                 await Task.WhenAny(initExit ??= _init.WaitUntilExitedAsync(), Task.Delay(PollInterval));

@@ -43,6 +43,7 @@ internal sealed class SandboxedProcess : ICommandProcess
     private readonly SandboxStatusReader _status;
     private readonly SandboxPipes _pipes;
     private readonly StepCgroupScope? _cgroup;
+    private volatile bool _isInterrupted;
     private readonly ContainerLimits? _container;
     private readonly long? _earlierKills;
     private readonly TaskCompletionSource<ImmutableArray<string>> _leftovers = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -119,14 +120,14 @@ internal sealed class SandboxedProcess : ICommandProcess
     private async Task DetectLeftoverProcessesAsync()
     {
         using var detector = _init is null || HoldsConnection ? null : LeftoverProcessDetector.AttachToSandbox(_monitor, _init);
-        _leftovers.SetResult(detector is null ? [] : await detector.WaitForLeftoverProcessesAsync(BackgroundProgram));
+        _leftovers.SetResult(detector is null ? [] : await detector.WaitForLeftoverProcessesAsync(BackgroundProgram, () => _isInterrupted));
     }
 
-    /// <summary>Sends SIGINT to the command's process group, as Ctrl+C does in a terminal. Init leads that group, and ignores the signal.</summary>
-    internal void Interrupt()
+    /// <summary>Interrupts the command, and lets the sandbox last until all its processes have exited. Returns false if none is running.</summary>
+    internal bool TryInterrupt()
     {
-        if (_init is not null && !_init.WaitForExit(TimeSpan.Zero))
-            _ = LibC.Kill(-_init.Pid, LibC.SignalInterrupt);
+        _isInterrupted = true;
+        return _init is not null && !_init.WaitForExit(TimeSpan.Zero) && CommandInterruptSender.TrySend(_init.Pid);
     }
 
     /// <summary>Kills the whole process tree. Idempotent.</summary>

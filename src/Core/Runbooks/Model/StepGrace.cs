@@ -1,8 +1,10 @@
+using Cavra.Actors.Clouds;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
 
@@ -11,8 +13,11 @@ public static class StepGrace
 {
     public const string Field = "grace";
 
+    /// <summary>A role's session has this much to spare, so the default shortens no step's timeout.</summary>
+    private const int CloudSeconds = PlannedCloud.RoleMarginSeconds;
+
     private static readonly DurationShape Shape = new(
-        "When the step is cancelled or times out, interrupt its command and wait this long before killing it. Default: kill it at once.",
+        "When the step is cancelled or times out, interrupt its command and wait this long before killing it. Default: 1m on a cloud, and none elsewhere.",
         TimeSpan.FromSeconds(1),
         TimeSpan.FromMinutes(30));
 
@@ -21,6 +26,14 @@ public static class StepGrace
         MinFormatLevel = FormatFeature.GracePeriods,
         GetDisplayValues = step => step.GraceSeconds == 0 ? [] : [DurationFormat.Format(TimeSpan.FromSeconds(step.GraceSeconds))],
         Capability = TargetStepField.Capability,
+    };
+
+    /// <summary>Returns how long the step's command may take to stop after an interrupt. Zero means that it is killed at once.</summary>
+    public static int GetSeconds(PlannedStep? step) => step switch
+    {
+        { GraceSeconds: > 0 } => step.GraceSeconds,
+        { Target.Kind: InventoryCloud.KindName } => CloudSeconds,
+        _ => 0,
     };
 
     internal static IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)

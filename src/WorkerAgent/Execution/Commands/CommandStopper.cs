@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.WorkerAgent.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -55,11 +56,8 @@ internal sealed class CommandStopper(TimeProvider time)
                 return await TryStopGracefullyAsync(process, running.Launch.UsesWorkerExecutable
                     ? RemoteClientConnector.StopTimeout
                     : MultiHostStopTimeout);
-            if (running.Step.Planned is { GraceSeconds: > 0 } planned && process is SandboxedProcess sandboxed)
-            {
-                sandboxed.Interrupt();
-                return await WaitOrKillAsync(process, TimeSpan.FromSeconds(planned.GraceSeconds));
-            }
+            if (StepGrace.GetSeconds(running.Step.Planned) is > 0 and var grace && process is SandboxedProcess sandboxed && sandboxed.TryInterrupt())
+                return await WaitOrKillAsync(process, TimeSpan.FromSeconds(grace), running.Step.KillRequested);
 
             process.Kill();
             return false;
@@ -83,12 +81,12 @@ internal sealed class CommandStopper(TimeProvider time)
     private async Task<bool> TryStopGracefullyAsync(ICommandProcess process, TimeSpan timeout)
     {
         await process.Input!.DisposeAsync();
-        return await WaitOrKillAsync(process, timeout);
+        return await WaitOrKillAsync(process, timeout, CancellationToken.None);
     }
 
-    private async Task<bool> WaitOrKillAsync(ICommandProcess process, TimeSpan timeout)
+    private async Task<bool> WaitOrKillAsync(ICommandProcess process, TimeSpan timeout, CancellationToken killRequest)
     {
-        if (await Task.WhenAny(process.Completion, Task.Delay(timeout, time, CancellationToken.None)) == process.Completion)
+        if (await Task.WhenAny(process.Completion, Task.Delay(timeout, time, killRequest)) == process.Completion)
             return true;
         process.Kill();
         return false;

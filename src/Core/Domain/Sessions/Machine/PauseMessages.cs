@@ -34,9 +34,15 @@ internal static class PauseMessages
             + (unknown.Count == 0 ? null : $". It may still be running on {FormatNameList(unknown)}, so check there first");
     }
 
-    /// <summary>Returns the requested pause or rollback and what must finish first, or null if none is pending.</summary>
+    /// <summary>Returns the requested pause, rollback or cancellation and what must finish first, or null if none is pending.</summary>
     public static PendingStop? DescribePendingStop(Session session)
     {
+        if (session.Run is { Stop: { Cancels: true } cancel } cancelled)
+        {
+            var goal = CleanupRules.ListDue(session).IsEmpty ? "To kill it at once" : "To end the run without its cleanup";
+            return new(cancel.Reason, $"{FormatStepLabel(session, cancelled)} is being stopped. {goal}, cancel the run again");
+        }
+
         if (session.Run is { Stop: { Pauses: false } stopRequest } stopping)
             return new(stopRequest.Reason, $"{FormatStepLabel(session, stopping)} is being stopped, then the rollback will start");
         if (session.PauseRequested is not { } reason)

@@ -117,6 +117,11 @@ internal sealed record StopRequest(int? RollbackStep, DateTimeOffset StopBy, str
 {
     /// <summary>Whether the session pauses after the stop instead of rolling back.</summary>
     public bool Pauses { get; init; }
+
+    /// <summary>Whether the run is cancelled after the stop and any cleanup, instead of rolling back.</summary>
+    public bool Cancels { get; init; }
+
+    public string? RequestedBy { get; init; }
 }
 
 /// <summary>The state of a rollback in progress.</summary>

@@ -127,9 +127,10 @@ internal static partial class SessionFold
     private static Session ApplyDirective(Session session, SessionDirective e)
     {
         if (e.AfterStep) session = session with { PauseRequested = e.Reason, PauseRequestedBy = e.CausedBy, PausesAfterHost = e.AfterHost };
-        return e.StopBy is { } stopBy && session.Run is { } execution
-            ? session with { Run = execution with { Stop = new(e.RollbackStep, stopBy, e.Reason) { Pauses = e.AfterStep } } }
-            : session;
+        if (e.StopBy is not { } stopBy || session.Run is not { } execution)
+            return session;
+        var stop = new StopRequest(e.RollbackStep, stopBy, e.Reason) { Pauses = e.AfterStep };
+        return session with { Run = execution with { Stop = e.Directive == "cancel" ? stop with { Cancels = true, RequestedBy = e.CausedBy } : stop } };
     }
 
     private static Session ApplySessionEnded(Session session, SessionEvent e) =>

@@ -31,7 +31,7 @@ internal static partial class SessionMachine
     private static bool TryCancelAfterCleanup(SessionTurn turn, CancelSession cancel)
     {
         var session = turn.Session;
-        if (cancel.Backout || session is not { Cleanup: null, Rollback: null, IsReconciling: false })
+        if (cancel.Backout || session is not { Cleanup: null, Rollback: null, IsReconciling: false, Run: not { Stop.Cancels: true } })
             return false;
         if (CleanupRules.ListDue(session) is not [_, ..] due)
             return false;

@@ -128,7 +128,9 @@ internal static partial class SessionMachine
     {
         var number = frame.StepNumber;
         var step = turn.Session.Plan.Steps[number - 1];
-        if (TryFinishItems(turn, ref frame, verdict, stop) || EndStepOrMove(turn, frame, ref verdict, stop)) return;
+        var execution = turn.Session.Run!;
+        if (TryFinishItems(turn, ref frame, verdict, stop) || EndStepOrMove(turn, frame, ref verdict, stop) || TryFinishCancellation(turn, execution))
+            return;
         // A step interrupted for a pause is not handled as unknown: the operator was told that it will run again, and the pause message
         // says where it may still be running.
         if (verdict.Outcome == StepOutcome.Unknown && !(stop is { Pauses: true } && verdict.Reason == StepReason.Cancelled))

@@ -109,7 +109,10 @@ internal static partial class SessionMachine
             Continues = item.State == StepState.Failed && ContinuesAfterItem(step)
                 && item.Reason is StepReason.ExitCode or StepReason.Timeout or StepReason.ExpectationFailed or StepReason.ValueMissing,
         })];
+        var execution = turn.Session.Run!;
         turn.EmitEvent(new StepItems { Step = step.Number, Items = results, Truncated = frame.Truncated });
+        if (TryFinishCancellation(turn, execution))
+            return true;
         if (stop is { Pauses: false })
             StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);
         else

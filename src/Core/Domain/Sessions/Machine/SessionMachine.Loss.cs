@@ -116,6 +116,7 @@ internal static partial class SessionMachine
             Reason = stepReason,
             Detail = WorkerLossMessages.StepOutcomeUnknown + unstartedSuffix + GuardRules.DescribePendingRevert(step),
         });
+        if (TryFinishCancellation(turn, execution)) return;
 
         var pause = new SessionPaused
         {
@@ -136,6 +137,7 @@ internal static partial class SessionMachine
         var number = execution.Key.Step;
         turn.EmitEvent(
             new RollbackCompleted { Step = number, Attempt = execution.Key.Attempt, Outcome = StepOutcome.Unknown, Reason = stepReason });
+        if (TryFinishCancellation(turn, execution)) return;
         turn.EmitEvent(new SessionPaused
         {
             To = SessionState.Paused,

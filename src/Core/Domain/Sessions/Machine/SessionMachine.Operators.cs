@@ -8,8 +8,8 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static partial class SessionMachine
 {
     /// <summary>
-    /// Ends the session immediately. The worker kills the running command, whose outcome stays unknown because no event may follow a
-    /// terminal event.
+    /// Ends the session, at once unless a cleanup or a grace period comes first. The worker then kills the running command, whose outcome
+    /// stays unknown because no event may follow a terminal event.
     /// </summary>
     private static SessionDecision HandleCancel(SessionTurn turn, CancelSession cancel)
     {
@@ -23,7 +23,7 @@ internal static partial class SessionMachine
             return CancelFollow(turn, cancel);
         if (cancel.OnlyBeforeChanges && RunControlRules.HasStartedChange(turn.Session))
             return SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, "the run has already started a change");
-        if (TryCancelAfterCleanup(turn, cancel))
+        if (TryCancelAfterCleanup(turn, cancel) || TryCancelAfterGrace(turn, cancel))
             return turn.ToAcceptedDecision();
         VoidOpenApproval(turn);
         AbandonInspection(turn);
@@ -185,7 +185,7 @@ internal static partial class SessionMachine
         }
 
         if (RollbackConflictRules.FindProblem(session, command) is { } problem) return SessionTurn.CreateRefusal(ApiError.NoSuchConflict, problem);
-        if (session.Run is { Stop.Pauses: false }) return SessionTurn.CreateNoOp("already_stopping");
+        if (session.Run is { Stop: { Pauses: false, Cancels: false } }) return SessionTurn.CreateNoOp("already_stopping");
         turn.EmitEvent(new SessionDirective
         {
             Directive = "rollback",

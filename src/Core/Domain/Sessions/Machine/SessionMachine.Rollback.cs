@@ -178,6 +178,7 @@ internal static partial class SessionMachine
     {
         var number = frame.StepNumber;
         var progress = turn.Session.Rollback!;
+        var execution = turn.Session.Run!;
         turn.EmitEvent(
             new RollbackCompleted
             {
@@ -195,6 +196,8 @@ internal static partial class SessionMachine
                 HasCheckPassed = turn.DecisionContext.Supports(FormatFeature.RollbackChecks) ? frame.HasCheckPassed : null,
             }
         );
+        if (TryFinishCancellation(turn, execution))
+            return;
         if (verdict.Outcome == StepOutcome.Succeeded)
             AdvanceRollback(turn, progress with { Remaining = turn.Session.Rollback!.Remaining });
         else

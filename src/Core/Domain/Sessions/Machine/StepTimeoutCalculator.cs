@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -20,7 +21,7 @@ internal static class StepTimeoutCalculator
     /// <summary>Returns the command's timeout. For a rollout, returns the total for all batches of hosts, capped at 24 hours.</summary>
     public static TimeSpan GetMaxDuration(PlannedStep step, bool isRollback)
     {
-        var timeoutSeconds = GetTimeoutSeconds(step, isRollback) + GuardRules.GetExtraSeconds(step, isRollback) + step.GraceSeconds;
+        var timeoutSeconds = GetTimeoutSeconds(step, isRollback) + GuardRules.GetExtraSeconds(step, isRollback) + StepGrace.GetSeconds(step);
         if (step.Rollout is not { } rollout)
             return TimeSpan.FromSeconds(timeoutSeconds);
         var parallelism = Math.Clamp(rollout.AtOnce, 1, MaxAssumedParallelism);
@@ -31,7 +32,7 @@ internal static class StepTimeoutCalculator
 
     /// <summary>Returns how long the running command may take to stop.</summary>
     public static TimeSpan GetStopTimeout(Session session, SessionOptions options) =>
-        options.StopTimeout + TimeSpan.FromSeconds(session.Run is { } run ? session.Plan.Steps[run.Key.Step - 1].GraceSeconds : 0);
+        options.StopTimeout + TimeSpan.FromSeconds(session.Run is { } run ? StepGrace.GetSeconds(session.Plan.Steps[run.Key.Step - 1]) : 0);
 
     private static int GetTimeoutSeconds(PlannedStep step, bool isRollback)
     {

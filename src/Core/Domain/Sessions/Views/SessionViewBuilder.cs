@@ -98,6 +98,7 @@ internal static class SessionViewBuilder
     /// <summary>Returns the user who paused or cancelled the session or requested a pause, or null if no user did.</summary>
     public static string? GetStoppedBy(Session session)
     {
+        if (session.Run?.Stop is { Cancels: true } stop) return stop.RequestedBy;
         if (session.PauseRequested is not null) return session.PauseRequestedBy;
         var isStopped = session.State == SessionState.Cancelled
             || (session is { State: SessionState.Paused, Reason: null } && SessionMachine.FindOpenQuestion(session) is null);
