@@ -60,6 +60,7 @@ internal sealed class CloudAddCommand
             throw new CliFailureException("the write login is missing. Specify --write-key-file FILE, or --write-role ARN for AWS.", ExitCodes.Usage);
         if (CloudFieldDefinitions.Schema.Validate(cloud).ToList() is [_, ..] problems)
             throw new CliFailureException(string.Join("; ", problems.Select(p => $"{GetOptionName(p.Field)}: {p.Message}")), ExitCodes.Usage);
+        _keys.VerifyFiles(cloud.Provider, cloud.TokenVariable);
         return values;
     }
 

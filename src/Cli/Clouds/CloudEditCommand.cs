@@ -30,6 +30,8 @@ internal sealed class CloudEditCommand() : TargetEditCommand<CloudRecord, Invent
             return await base.ReadChangeAsync(call, option, stored);
 
         var value = kind == "key" ? await _keys.ReadAsync(call, stored.Name, login) : call.Parsed.GetValue<string?>(option.Name);
+        _keys.VerifyFiles(
+            call.Parsed.GetValue<string?>("--provider") ?? stored.Provider, call.Parsed.GetValue<string?>("--token-variable") ?? stored.TokenVariable);
         return settings =>
         {
             settings[login + "_role"] = kind == "role" ? value : null;

@@ -4,6 +4,8 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations.Guided;
 using Cavra.Actors.Cli.Targets;
 using Cavra.Actors.Client.Models;
+using CloudKeyFile = Cavra.Actors.Clouds.CloudKeyFile;
+using CloudProviders = Cavra.Actors.Clouds.CloudProviders;
 
 namespace Cavra.Actors.Cli.Clouds;
 
@@ -16,6 +18,7 @@ internal sealed class CloudKeys
     private const int MaxBytes = 16 * 1024;
 
     private readonly TargetCredentials _credentials = new(Prefix);
+    private readonly Dictionary<string, string> _texts = new(StringComparer.Ordinal);
 
     internal static IEnumerable<Option> CreateOptions() => TargetCredentials.Logins.Select(login => new Option<string?>(GetOptionName(login))
     {
@@ -44,15 +47,42 @@ internal sealed class CloudKeys
             return null;
         var text = path == "-" && call.Context.CanPrompt
             ? await (await AnswerReader.OpenAsync(call.Context))!.AskAsync($"Token of the {login} login: ", isSecret: true)
-            : Encoding.UTF8.GetString(await UserTextFileReader.ReadBytesAsync(call.Context, path, MaxBytes, "16 KiB", call.CancellationToken));
+            : await ReadFileAsync(call, path);
+        _texts[login] = text;
         var id = _credentials.Add(cloud, login, text) ?? throw new CliFailureException($"the {login} key is empty.", ExitCodes.Usage);
         return _credentials.HasRepeatedSecret
             ? throw new CliFailureException("the read key must differ from the write key, because reads get it without approval.", ExitCodes.Usage)
             : id;
     }
 
+    /// <summary>Refuses a file of variables that a worker could not read, before it replaces a key that works.</summary>
+    internal void VerifyFiles(string provider, string? tokenVariable)
+    {
+        if (provider == CloudProviders.Google || !string.IsNullOrEmpty(tokenVariable))
+            return;
+        foreach (var (login, text) in _texts)
+        {
+            try
+            {
+                CloudKeyFile.Parse(Encoding.UTF8.GetBytes(text));
+            }
+            catch (FormatException error)
+            {
+                throw new CliFailureException($"{GetOptionName(login)}: {error.Message}.", ExitCodes.Usage);
+            }
+        }
+    }
+
     internal Task<T> SaveWithAsync<T>(ApiCommandContext call, string environment, InventoryCloud? stored, Func<Task<T>> saveCloud) =>
         _credentials.SaveWithAsync(call, environment, stored is null ? null : GetIds(stored), saveCloud);
+
+    /// <summary>A byte order mark selects the encoding, and is not part of the key.</summary>
+    private static async Task<string> ReadFileAsync(ApiCommandContext call, string path)
+    {
+        var content = await UserTextFileReader.ReadBytesAsync(call.Context, path, MaxBytes, "16 KiB", call.CancellationToken);
+        using var reader = new StreamReader(new MemoryStream(content), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        return await reader.ReadToEndAsync(call.CancellationToken);
+    }
 
     private static string GetOptionName(string login) => $"--{login}-key-file";
 

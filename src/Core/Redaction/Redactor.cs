@@ -89,6 +89,16 @@ public sealed partial class Redactor(RedactionRules rules) : IDisposable
         }
     }
 
+    /// <summary>Stops masking what was registered under the ID, for a credential that is replaced by its parts before any output.</summary>
+    public void UnregisterSecrets(string id)
+    {
+        lock (SyncRoot)
+        {
+            foreach (var registration in _registered.FindAll(candidate => candidate.Id == id))
+                registration.Dispose();
+        }
+    }
+
     /// <summary>
     /// Builds the matcher for the registered secrets, which takes milliseconds for an SSH key. Otherwise, the first output waits for it.
     /// </summary>

@@ -4,29 +4,42 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Clouds;
 
-/// <summary>Reads the parts of a cloud's credential, and masks each of them. The values stay in the credential's own memory.</summary>
+/// <summary>Reads the parts of a cloud's credential, and masks its secrets.</summary>
 internal static class CloudCredentialParser
 {
-    // Masking these would hide ordinary output.
-    private static readonly string[] PublicSuffixes = ["REGION", "OUTPUT", "URL", "ADDR", "PROJECT", "ZONE", "USER", "USERNAME"];
-
-    /// <summary>Reads lines of <c>NAME=VALUE</c>, as in a shell's settings or in one profile of <c>~/.aws/credentials</c>.</summary>
-    /// <exception cref="FormatException">The credential has another form. The message never quotes it.</exception>
-    internal static List<SecretVariable> ReadVariables(CredentialFile file, Redactor redactor)
+    /// <summary>Reads a <see cref="CloudKeyFile"/>. The step must get only its variables, because the file's other text is no longer masked.</summary>
+    /// <param name="cloudVariables">The names that the cloud sets. As in the AWS CLI, they override the settings of a profile.</param>
+    /// <exception cref="FormatException">The credential has another form. The message never quotes a value.</exception>
+    internal static List<SecretVariable> ReadVariables(CredentialFile file, Redactor redactor, IEnumerable<string> cloudVariables)
     {
-        var variables = new List<SecretVariable>();
-        foreach (var line in SplitLines(file.Content).Where(line => line.Span is not ([] or [(byte)'#' or (byte)'[', ..])))
+        IReadOnlyList<CloudKeyEntry> entries;
+        try
         {
-            var variable = ReadLine(line)
-                ?? throw new FormatException($"{file.Id} must consist of NAME=VALUE lines. If it is a single token, set the cloud's token_variable");
-            if (variables.Exists(other => other.Name == variable.Name))
-                throw new FormatException($"{file.Id} sets a variable twice. Keep only one profile in it");
-            if (!PublicSuffixes.Any(suffix => variable.Name.EndsWith(suffix, StringComparison.Ordinal)))
-                redactor.RegisterSecret(file.Id, variable.Value.Span);
-            variables.Add(variable);
+            entries = CloudKeyFile.Parse(file.Content);
+        }
+        catch (FormatException error)
+        {
+            throw new FormatException($"in {file.Id}, {error.Message}", error);
         }
 
-        return variables;
+        redactor.UnregisterSecrets(file.Id);
+        foreach (var secret in CloudKeySecrets.List(entries))
+            redactor.RegisterSecret(file.Id, secret.Span);
+        var overridden = cloudVariables.Select(GetSetting).ToHashSet(StringComparer.Ordinal);
+        return
+        [
+            .. entries.Where(entry => !entry.IsProfileSetting || !overridden.Contains(GetSetting(entry.Name)))
+                .GroupBy(entry => entry.Name, StringComparer.Ordinal)
+                .Select(same => new SecretVariable(same.Key, same.Last().Value)),
+        ];
+    }
+
+    /// <summary>Returns the single token of a credential, and masks it as it is without the space around it.</summary>
+    internal static ReadOnlyMemory<byte> ReadToken(CredentialFile file, Redactor redactor)
+    {
+        var token = CloudKeyFile.RemoveByteOrderMark(file.Content).Trim(" \t\r\n"u8);
+        redactor.RegisterSecret(file.Id, token.Span);
+        return token;
     }
 
     /// <summary>Masks the secret fields of a Google key file, which a program can print without the rest.</summary>
@@ -45,36 +58,10 @@ internal static class CloudCredentialParser
         }
         catch (JsonException error)
         {
-            throw new FormatException($"{file.Id} must be a key file in JSON. If it is a single token, set the cloud's token_variable", error);
+            throw new FormatException(
+                $"in {file.Id}, line {error.LineNumber + 1} is not the JSON of a key file. If the file is a single token, set the cloud's token variable", error);
         }
     }
 
-    internal static ReadOnlyMemory<byte> Trim(ReadOnlyMemory<byte> text) => text.Trim(" \t\r\n"u8);
-
-    private static List<ReadOnlyMemory<byte>> SplitLines(ReadOnlyMemory<byte> text)
-    {
-        var lines = new List<ReadOnlyMemory<byte>>();
-        foreach (var range in text.Span.Split((byte)'\n'))
-            lines.Add(Trim(text[range]));
-        return lines;
-    }
-
-    private static SecretVariable? ReadLine(ReadOnlyMemory<byte> line)
-    {
-        if (line.Span.StartsWith("export "u8))
-            line = line["export ".Length..];
-        var separator = line.Span.IndexOf((byte)'=');
-        if (separator < 1)
-            return null;
-
-        var name = Encoding.UTF8.GetString(Trim(line[..separator]).Span);
-        var value = Trim(line[(separator + 1)..]);
-        if (value.Span is [(byte)'"', .., (byte)'"'] or [(byte)'\'', .., (byte)'\''])
-            value = value[1..^1];
-
-        // A token in base64 can end in an equals sign.
-        if (CloudVariables.ValidateName(name) is not null || value.Span is [] or [(byte)'='])
-            return null;
-        return new(name.StartsWith("aws_", StringComparison.Ordinal) ? name.ToUpperInvariant() : name, value);
-    }
+    private static string GetSetting(string variable) => variable == "AWS_DEFAULT_REGION" ? "AWS_REGION" : variable;
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Clouds;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.VaultIntegration.Aws;
@@ -26,7 +27,7 @@ internal sealed class CloudLoginProvider(AwsRoleSource? roles)
         try
         {
             if (cloud.GetRole(step.Planned!.Login) is { } role)
-                return await AssumeRoleAsync(step, role, cancellationToken);
+                return await AssumeRoleAsync(step, cloud, role, cancellationToken);
             return new(cloud.GetCredential(step.Planned.Login) is { } id ? UseCredential(step, cloud, id) : step);
         }
         catch (Exception error) when (error is VaultException or SecretRefusedException or FormatException)
@@ -50,17 +51,19 @@ internal sealed class CloudLoginProvider(AwsRoleSource? roles)
         var file = step.Credentials.First(credential => credential.Id == id);
         if (cloud is { Provider: CloudProviders.Google, TokenVariable: null })
         {
-            CloudCredentialParser.MaskKeyFile(file, step.Redactor);
+            var key = file with { Content = CloudKeyFile.RemoveByteOrderMark(file.Content) };
+            CloudCredentialParser.MaskKeyFile(key, step.Redactor);
             var path = $"{ConnectorLaunch.CredentialsDirectory}/{id}";
             return step with
             {
+                Credentials = step.Credentials.Replace(file, key),
                 Environment = step.Environment.SetItem("GOOGLE_APPLICATION_CREDENTIALS", path).SetItem("CLOUDSDK_AUTH_CREDENTIAL_FILE_OVERRIDE", path),
             };
         }
 
         var variables = cloud.TokenVariable is { } name
-            ? [new SecretVariable(name, CloudCredentialParser.Trim(file.Content))]
-            : CloudCredentialParser.ReadVariables(file, step.Redactor);
+            ? [new SecretVariable(name, CloudCredentialParser.ReadToken(file, step.Redactor))]
+            : CloudCredentialParser.ReadVariables(file, step.Redactor, cloud.Variables.Select(variable => variable.Key));
         return step with { Credentials = step.Credentials.Remove(file), SecretEnvironment = step.SecretEnvironment.AddRange(variables) };
     }
 
@@ -71,14 +74,15 @@ internal sealed class CloudLoginProvider(AwsRoleSource? roles)
         return new(name, bytes);
     }
 
-    private async Task<CloudLogin> AssumeRoleAsync(StepExecution step, string role, CancellationToken cancellationToken)
+    private async Task<CloudLogin> AssumeRoleAsync(StepExecution step, PlannedCloud cloud, string role, CancellationToken cancellationToken)
     {
         if (roles is null)
             throw new VaultException("this worker has no AWS identity. Set CAVRA_VAULT__AWS_STS_ENDPOINT on it (docs/guides/clouds.md)");
 
         var run = step.Assignment!;
         var needed = step.Timeout + TimeSpan.FromSeconds(step.Planned!.GraceSeconds);
-        var seconds = Math.Max(AwsRoleSource.MinDurationSeconds, (int)needed.TotalSeconds + PlannedCloud.RoleMarginSeconds);
+        var wanted = Math.Min((int)step.Timeout.TotalSeconds + StepGrace.GetSeconds(step.Planned), cloud.MaxRoleSeconds);
+        var seconds = Math.Max(AwsRoleSource.MinDurationSeconds, wanted + PlannedCloud.RoleMarginSeconds);
         var request = new AwsRoleRequest(role, FormatSessionName(run.SessionId.Value, run.Requester), $"cavra:{run.TenantId.Value}", seconds);
         var session = await roles.AssumeAsync(request, cancellationToken);
         if (session is not { SessionToken: { } token, ExpiresAt: { } expiry } || expiry < step.GetServerTime?.Invoke() + needed)

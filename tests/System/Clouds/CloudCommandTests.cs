@@ -124,6 +124,34 @@ public sealed class CloudCommandTests(CloudInstallationFixture fixture)
     }
 
     [CloudFact]
+    public async Task Cancel_InterruptsOnce_KeepsTheLoginAndNetwork_AndKillsOnlyWhenRepeated()
+    {
+        await fixture.Minio.CreateBucketAsync("grace", "state");
+        var folder = fixture.CreateFolder(("slow-apply.sh", """
+            #!/bin/sh
+            trap 'count=$((count+1)); aws s3 cp s3://grace/state s3://grace/saved; echo "interrupts:$count"' INT
+            echo "ready:$((1+1))"
+            while :; do tail -f /dev/null; done
+            """));
+
+        // The subshell exits at the interrupt, and `timeout` leaves the process group.
+        var run = await fixture.RequestAsync("aws-prod", "--folder", folder, "--", "#!/bin/sh\n(timeout 600 ./slow-apply.sh; true)");
+        await fixture.Client.ApprovePendingRequestAsync(await fixture.Client.GetSessionAsync(run));
+        await WaitForOutputAsync(run, "ready:2");
+
+        var first = await fixture.RunAsync("run", "cancel", $"{run}", "--reason", "enough");
+        await WaitForOutputAsync(run, "interrupts:1");
+        var output = await fixture.RunAsync("run", "logs", $"{run}");
+        await fixture.RunAsync("run", "cancel", $"{run}", "--reason", "now");
+
+        first.ShouldContain("cancel the run again");
+        output.ShouldNotContain("interrupts:2");
+        (await fixture.Minio.ListObjectsAsync("grace")).ShouldBe(["saved", "state"]);
+        ((string?)(await fixture.Client.GetSessionAsync(run))["state"]).ShouldBe("cancelled");
+        await CloudInstallationFixture.Poller.UntilAsync(() => Task.FromResult(!IsRunning("slow-apply.sh"))).WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
+    [CloudFact]
     public async Task Role_IsAssumedForEachStep_UnderTheNameOfTheRun_AndMasked()
     {
         await fixture.AddCloudAsync("aws-roles", fixture.Moto, "--read-role", RolePrefix + "read", "--write-role", RolePrefix + "write");
@@ -162,11 +190,13 @@ public sealed class CloudCommandTests(CloudInstallationFixture fixture)
         var key = Path.Combine(fixture.CreateFolder(("key", "AWS_ACCESS_KEY_ID=invented-nobody\nAWS_SECRET_ACCESS_KEY=invented-wrong\n")), "key");
         string[] add = ["cloud", "add", "aws-wrong", "--provider", "aws", "--env", "prod", "--var", $"AWS_ENDPOINT_URL={fixture.Minio.Url}"];
 
+        var unreadable = await fixture.RunFailingAsync([.. add, "--write-key-file", Path.Combine(fixture.CreateFolder(("key", "A=b\nKEY='c")), "key")]);
         var wrongKey = await fixture.RunFailingAsync([.. add, "--write-key-file", key]);
         await fixture.RunAsync("cloud", "edit", "aws-wrong", "--program", "aws", "--program", "no-such-cli");
         var missingProgram = await fixture.RunFailingAsync("cloud", "check", "aws-wrong");
         await fixture.RunAsync("cloud", "remove", "aws-wrong");
 
+        unreadable.ShouldMention("--write-key-file ... line 2 ... quote");
         wrongKey.ShouldContain("InvalidAccessKeyId");
         missingProgram.ShouldContain("this worker lacks no-such-cli");
         (await fixture.RunAsync("credential", "list")).ShouldNotContain("aws-wrong");
@@ -197,6 +227,16 @@ public sealed class CloudCommandTests(CloudInstallationFixture fixture)
 
         read.ShouldContain("seen-by-an-agent");
     }
+
+    private static bool IsRunning(string name)
+    {
+        var processes = System.Diagnostics.Process.GetProcessesByName(name);
+        Array.ForEach(processes, process => process.Dispose());
+        return processes.Length > 0;
+    }
+
+    private async Task WaitForOutputAsync(long run, string text) => await CloudInstallationFixture.Poller.UntilAsync(
+        async () => (await fixture.RunAsync("run", "logs", $"{run}")).Contains(text, StringComparison.Ordinal));
 
     private async Task<string> CallToolAsync(string name, JsonObject arguments)
     {
