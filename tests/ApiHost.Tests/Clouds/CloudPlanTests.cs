@@ -63,6 +63,7 @@ public sealed class CloudPlanTests(ApiFixture fixture)
         "aws kms schedule-key-deletion --key-id k",
         "gcloud sql instances delete db",
         "gsutil -m rsync -d -r gs://a gs://b",
+        "rclone sync a:site b:site",
         "az group delete --name shop",
         "hcloud server delete web-1",
         "tofu destroy -auto-approve");

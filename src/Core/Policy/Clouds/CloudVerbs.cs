@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Spelling;
+using Cavra.Actors.Runbooks.Clouds.Transfers;
 
 namespace Cavra.Actors.Policy.Clouds;
 
@@ -126,6 +127,11 @@ internal static class CloudVerbs
         if (texts.Exists(IsDeleteMethod))
             return true;
         if (texts.Contains("apply") && texts.Exists(text => text.Split('=') is ["-destroy" or "--destroy", ..] and not [_, "false"]))
+            return true;
+
+        // These programs delete by default, or with an option of another name.
+        if (command.Program is "rclone" or "mc" or "mcli" or "azcopy" or "az"
+            && Transfer.Parse([new(command.Program), .. command.Arguments]) is { MayPrune: true })
             return true;
         return texts.Exists(text => text is "sync" or "rsync") && texts.Exists(IsDeleteOption);
     }
