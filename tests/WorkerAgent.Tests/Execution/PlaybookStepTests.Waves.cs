@@ -62,7 +62,7 @@ public sealed partial class PlaybookStepTests
                   vars:
                     text: >-
                       {{ hostvars[own].peer }} {{ groups.web | map('extract', hostvars, 'site') | join }} {{ release }} {{ stored }}
-                      {{ db_password if clustered else 'alone' }} {{ lookup('password', 'credentials/' + inventory_hostname) | length }}
+                      {{ db_password if clustered else 'alone' }} {{ lookup('password', '/dev/null') | length }}
             """;
         var folder = CreateFolder([.. SharingFiles, ("stored", "fixed\n"),
             ("ansible.cfg", "[defaults]\ninventory = hosts\nforks = 1\n"), ("hosts", "other\n[web]\nweb-1 site=fra\nweb-2 site=fra\n")]);
@@ -73,18 +73,19 @@ public sealed partial class PlaybookStepTests
     }
 
     [SshHostsFact]
-    public async Task Playbook_SharesDataInOneWave_RunsAndWarnsThatThePasswordIsNotStored()
+    public async Task Playbook_SharesDataInOneWave_RunsUntilItWouldLoseAPassword()
     {
-        const string Tasks = "{set_fact: {peer: a}}, {raw: \"echo {{ lookup('template', 'peers.j2') }}{{ db_password }} >/tmp/shared\"}";
+        const string Tasks = "{set_fact: {peer: a}}, {raw: \"echo {{ lookup('template', 'peers.j2') }} >/tmp/shared\"}, "
+            + "{raw: 'echo {{ db_password }} >/tmp/shared'}";
 
         var (result, observer) = await RunPlaybookAsync(
             $"[{{{WebPlay}, vars_files: [secrets.yml], tasks: [{Tasks}]}}]", ["site.yml"], folder: CreateFolder(SharingFiles));
 
-        result.Outcome.ShouldBe(StepOutcome.Succeeded, result.Detail);
+        result.Outcome.ShouldBe(StepOutcome.Failed, result.Detail);
         var written = (await hostFixture.Hosts.RunCommandAsync("web-1", "cat /tmp/shared")).Output;
-        written.ShouldStartWith("a a ");
+        written.ShouldStartWith("a a");
         (await hostFixture.Hosts.RunCommandAsync("web-2", "cat /tmp/shared")).Output.ShouldBe(written);
-        observer.GetText("stderr").ShouldMention("credentials/db ... not stored");
+        (observer.GetText("stdout") + observer.GetText("stderr")).ShouldMention("credentials/db ... writable");
     }
 
     [SshHostsTheory]

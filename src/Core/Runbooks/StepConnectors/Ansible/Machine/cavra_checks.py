@@ -16,7 +16,7 @@ from ansible.plugins.loader import action_loader
 from ansible.utils.display import Display
 
 from cavra_delegates import request_delegate_hosts
-from cavra_passwords import warn_about_generated_passwords
+from cavra_passwords import refuse_lost_passwords
 from cavra_requirements import warn_about_missing_requirements
 from cavra_scan import DYNAMIC_INCLUDES, PlaybookScan, is_selected, list_tasks
 from cavra_sharing import SharingCheck
@@ -40,7 +40,7 @@ def install_checks() -> None:
         constants.HOST_PATTERN_MISMATCH = mismatch_setting
         executor._inventory.clear_caches()
         refuse_interactive_pauses()
-        warn_about_generated_passwords()
+        refuse_lost_passwords()
         return original(executor)
 
     PlaybookExecutor.run = run

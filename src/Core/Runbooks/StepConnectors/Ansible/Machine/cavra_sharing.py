@@ -167,7 +167,7 @@ class SharingCheck:
             for name in reads.names)
 
     def _check_passwords(self) -> None:
-        """Refuses a generated password that hosts of several waves share. A password file for each host is the same in waves."""
+        """Refuses a generated password that hosts of several waves share before the first wave changes anything."""
         users: dict[Any, set[str]] = {}
         for run in self._scan.runs:
             for plugin, term, value, place in (lookup for lookup in run.reads.lookups if lookup[0] == "password"):
@@ -181,8 +181,7 @@ class SharingCheck:
                 hosts.update(waves.step_hosts if waves.is_local(run.host) and not waves.has_only_local_plays else [run.host.name])
                 reader = waves.current_hosts[0] if waves.is_local(run.host) else run.host.name
                 if any(waves.is_in_other_wave(host, reader) for host in hosts):
-                    advice = f"{PASSWORD_ADVICE} To share a new password for one run only, use 'rollout: {{at_once: 100%}}'."
-                    raise refuse(run, f"uses lookup('{plugin}'), which would generate another password in each wave", place, advice)
+                    raise refuse(run, f"uses lookup('{plugin}'), which would generate another password in each wave", place, PASSWORD_ADVICE)
 
     def _guess_file(self, run: TaskRun, term: Any, reads: Reads) -> Any:
         """Identifies a password file whose path is not known yet. Returns None if each host has its own, or if it is likely to exist."""
