@@ -1,3 +1,4 @@
+using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sources;
@@ -37,8 +38,8 @@ public sealed record CommitContent(RepositoryCommit Commit, ImmutableArray<Repos
     /// <summary>Archives of the folders that the runbooks reference. They are temporary files.</summary>
     public ImmutableArray<FolderArchive> Archives { get; init; } = [];
 
-    /// <summary>The inventory file's content, or null if the source has no inventory configured.</summary>
-    public byte[]? Inventory { get; init; }
+    /// <summary>The inventory's hosts, or null if the source has no inventory configured.</summary>
+    public HostFile? Inventory { get; init; }
 
     /// <summary>The policy file's text, or null if the source has no policy configured.</summary>
     public string? Policy { get; init; }

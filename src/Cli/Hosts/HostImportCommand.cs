@@ -7,12 +7,12 @@ using Cavra.Actors.Importers.Inventories;
 
 namespace Cavra.Actors.Cli.Hosts;
 
-/// <summary>Implements <c>cavra host import</c>. The file is uploaded unchanged and parsed by the server.</summary>
+/// <summary>Implements <c>cavra host import</c>. The server parses the file, except an Ansible inventory, which can hold secrets.</summary>
 internal sealed class HostImportCommand(CliContext context)
 {
     private readonly Argument<string> _file = new("FILE")
     {
-        Description = "File to import (Ansible inventory, SSH config, CSV or JSON). Use - to read from standard input.",
+        Description = "File to import (Ansible inventory or its directory, SSH config, CSV or JSON). Use - to read from standard input.",
     };
 
     private readonly Option<string?> _format = new("--format")
@@ -76,7 +76,8 @@ internal sealed class HostImportCommand(CliContext context)
     private Command BuildCommand()
     {
         _format.AcceptOnlyFromAmong("ansible", "ssh-config", "csv", "json");
-        var command = new Command("import", "Import hosts from a file into the inventory\nIf any host cannot be imported, no changes are saved.")
+        var command = new Command("import", "Import hosts from a file into the inventory\n"
+            + "A host whose address, port or login is uncertain is skipped. If any other host cannot be imported, no changes are saved.")
         {
             _file, _format, _source, _environment, _map, _user, _key, _keyExchange, _adopt, _allowMissing, _dryRun, _yes,
         };
@@ -86,7 +87,8 @@ internal sealed class HostImportCommand(CliContext context)
     private async Task<int> ImportHostsAsync(ApiCommandContext call)
     {
         var path = call.GetValue(_file);
-        var bytes = await UserTextFileReader.ReadBytesAsync(
+        var fullPath = path == "-" ? null : Path.GetFullPath(path, context.CurrentDirectory);
+        var bytes = Directory.Exists(fullPath) ? [] : await UserTextFileReader.ReadBytesAsync(
             context, path, HostFile.MaxBytes, $"{HostFile.MaxBytes >> 20} MiB", call.CancellationToken);
         var options = new HostsImportPostOptions
         {
@@ -108,12 +110,27 @@ internal sealed class HostImportCommand(CliContext context)
             text = await new SshConfigFile(context).ExpandIncludesAsync(text);
             bytes = Encoding.UTF8.GetBytes(text);
         }
+        else if (await FindAnsibleFilesAsync(fullPath, bytes, options.Format) is { } files)
+        {
+            bytes = ResolvedHostFile.Serialize(AnsibleInventoryReader.Read(files, EnvironmentAliasMap.Parse(options.EnvironmentMap)));
+            options.Format = null;
+        }
 
         using var body = new ByteArrayContent(bytes) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
         var result = await call.Client.Hosts.Import.PostAsync(body, options, call.CancellationToken);
         if (isSshConfig && !result.DryRun)
             await new SshLoginImporter(call, new(text), call.GetValue(_yes)).CompleteAsync(result.Source);
         return call.Printer.PrintResponse(result, () => PrintImportResult(call, result));
+    }
+
+    /// <param name="fullPath">The path, or null for standard input.</param>
+    private async Task<AnsibleInventoryFiles?> FindAnsibleFilesAsync(string? fullPath, byte[] bytes, string? format)
+    {
+        if (Directory.Exists(fullPath)) return await AnsibleInventoryFiles.FromDirectoryAsync(new LocalInventoryFileSystem(context, fullPath), "");
+        if (format is "csv" or "ssh-config" || !HostFileReader.IsAnsibleInventory(bytes, format is null ? null : HostFileFormat.Ansible)) return null;
+        return fullPath is null
+            ? new(bytes)
+            : await AnsibleInventoryFiles.FromFileAsync(new LocalInventoryFileSystem(context, Path.GetDirectoryName(fullPath)!), "", bytes);
     }
 
     // Force the CSV format for `.csv` and `.tsv` files, so that content detection cannot mistake them for an Ansible inventory.
@@ -123,7 +140,7 @@ internal sealed class HostImportCommand(CliContext context)
     private static string GetDefaultSourceName(CliContext context, string path)
     {
         if (path == "-") throw new CliFailureException("--source NAME is required when reading from standard input.", ExitCodes.Usage);
-        var fullPath = Path.GetFullPath(path, context.CurrentDirectory);
+        var fullPath = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, context.CurrentDirectory));
         return Path.Combine(Path.GetFileName(Path.GetDirectoryName(fullPath)) ?? "", Path.GetFileName(fullPath));
     }
 

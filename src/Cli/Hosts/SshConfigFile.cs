@@ -22,20 +22,17 @@ internal sealed class SshConfigFile(CliContext context)
 
     internal async Task<string> ExpandIncludesAsync(string text)
     {
-        await AppendAsync(text, "Match all", 0);
+        await AppendAsync(text, 0);
         return _text.ToString();
     }
 
-    /// <param name="block">The Host or Match line that applies at the start of the text.</param>
-    private async Task AppendAsync(string text, string block, int depth)
+    private async Task AppendAsync(string text, int depth)
     {
         if (depth > MaxDepth || _text.Length > HostFile.MaxBytes)
             throw new CliFailureException("the SSH configuration includes itself, or too many other files.", ExitCodes.Usage);
         foreach (var line in text.Split('\n'))
         {
             var (keyword, arguments) = SshConfigLogins.ReadLine(line);
-            if (keyword is "host" or "match")
-                block = line;
             if (keyword != "include")
             {
                 _text.Append(line).Append('\n');
@@ -46,9 +43,9 @@ internal sealed class SshConfigFile(CliContext context)
             {
                 var bytes = await UserTextFileReader.ReadBytesAsync(
                     context, path, HostFile.MaxBytes, $"{HostFile.MaxBytes >> 20} MiB", context.CancellationToken);
-                await AppendAsync(Encoding.UTF8.GetString(bytes), block, depth + 1);
-                // A block does not continue past the end of its file.
-                _text.Append(block).Append('\n');
+                _text.Append(SshConfigLogins.IncludeStart).Append('\n');
+                await AppendAsync(Encoding.UTF8.GetString(bytes), depth + 1);
+                _text.Append(SshConfigLogins.IncludeEnd).Append('\n');
             }
         }
     }

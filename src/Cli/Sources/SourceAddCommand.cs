@@ -43,7 +43,7 @@ internal sealed class SourceAddCommand(CliContext context)
 
     private readonly Option<string?> _inventory = new("--inventory")
     {
-        Description = "Path of a host inventory file in the repository",
+        Description = "Path of a host inventory file or directory in the repository",
         HelpName = "PATH",
     };
 
@@ -63,6 +63,11 @@ internal sealed class SourceAddCommand(CliContext context)
     {
         Description = "ID of the saved credential (an SSH private key) to assign to imported hosts that do not have a key yet",
         HelpName = "CREDENTIAL",
+    };
+
+    private readonly Option<bool> _adopt = new("--adopt")
+    {
+        Description = "Let the inventory take over existing hosts that were added manually or imported from another source",
     };
 
     private readonly Option<string?> _policy = new("--policy")
@@ -86,7 +91,8 @@ internal sealed class SourceAddCommand(CliContext context)
     {
         var command = new Command("add", "Add a Git repository as a runbook source and sync its runbooks")
         {
-            _name, _url, _branch, _path, _every, _credential, _hostKeys, _signers, _inventory, _environment, _user, _key, _policy, _replace,
+            _name, _url, _branch, _path, _every, _credential, _hostKeys, _signers, _inventory, _environment, _user, _key, _adopt, _policy,
+            _replace,
         };
         return command.WithApiHandler(context, "admin", AddSourceAsync);
     }
@@ -108,6 +114,7 @@ internal sealed class SourceAddCommand(CliContext context)
             Environment = call.GetValue(_environment),
             User = call.GetValue(_user),
             KeyCredential = call.GetValue(_key),
+            Adopt = call.GetValue(_adopt) ? true : null,
             Policy = call.GetValue(_policy),
             Version = call.GetValue(_replace) ? null : 0,
         };

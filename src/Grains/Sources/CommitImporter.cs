@@ -38,7 +38,7 @@ public sealed class CommitImporter(
     {
         var author = new ChangeAuthor(new Actor { Subject = SourceSyncUpdate.GetSourceSubject(source.Name), Tenant = source.Tenant }, TraceId: null);
         var (proposed, problems) = ReadPolicy(source, content);
-        var inventory = content.Inventory is { } bytes ? HostFileReader.Read(bytes, format: null) : null;
+        var inventory = content.Inventory;
         if (inventory is not null)
         {
             var plan = await hosts.ImportHostsAsync(inventory, CreateHostImportOptions(source), isDryRun: true, author);
@@ -77,16 +77,13 @@ public sealed class CommitImporter(
         return new(result, hostCount, proposal.State == ProposalState.Open ? proposal.ProposalId : null);
     }
 
-    /// <summary>Describes the scripts of an imported commit that policy restricts. Returns a default array if there are none.</summary>
-    public async Task<ImmutableArray<string>> ListScriptWarningsAsync(
-        RunbookSource source, CommitContent content, CancellationToken cancellationToken)
+    /// <summary>Describes a commit's skipped hosts, and its scripts that policy restricts. Returns a default array if there are none.</summary>
+    public async Task<ImmutableArray<string>> ListWarningsAsync(RunbookSource source, CommitContent content, CancellationToken cancellationToken)
     {
         var paths = content.Files.Where(file => !file.Folders.IsEmpty).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
-        if (paths.Count == 0) return default;
-
         var catalog = grains.GetGrain<IRunbookCatalog>(source.Tenant.Value);
-        var warnings = new List<string>();
-        foreach (var runbook in await catalog.ListRunbooksAsync())
+        var warnings = (content.Inventory?.SkipMessages ?? []).Select(message => $"{source.Inventory}: {message}").ToList();
+        foreach (var runbook in paths.Count == 0 ? [] : await catalog.ListRunbooksAsync())
         {
             if (runbook.Origin is not { } origin || origin.Source != source.Name || !paths.Contains(origin.Path)) continue;
             if (warnings.Count >= MaxWarnings || await catalog.GetRunbookAsync(runbook.RunbookId, null) is not { } document) continue;
@@ -118,5 +115,7 @@ public sealed class CommitImporter(
         Environment = source.Environment,
         User = source.User,
         KeyCredential = source.KeyCredential,
+        Adopt = source.Adopt,
+        CanSkipAllHosts = true,
     };
 }

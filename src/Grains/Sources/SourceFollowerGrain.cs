@@ -144,7 +144,7 @@ internal sealed partial class SourceFollowerGrain(
             SignersDigest = GetRecordedSigners(source),
             Runbooks = content.Files.Length,
             LeftOut = content.SkippedFiles,
-            Warnings = await importer.ListScriptWarningsAsync(source, content, _shutdown.Token),
+            Warnings = await importer.ListWarningsAsync(source, content, _shutdown.Token),
             Hosts = hostCount,
             PolicyProposal = proposal,
         };

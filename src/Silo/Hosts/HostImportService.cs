@@ -34,6 +34,7 @@ internal sealed partial class HostImportService(
             if (plan.Problems.Length > 0) LogImportRejected(source.Name, source.Tenant, plan.Problems[0]);
             else if (plan.Added.Length + plan.Changed.Length + plan.Missing.Length > 0)
                 LogImported(source.Name, source.Tenant, plan.Added.Length, plan.Changed.Length, plan.Missing.Length);
+            foreach (var message in file.SkipMessages) LogHostsSkipped(source.Name, source.Tenant, message);
             return plan.Problems.IsEmpty;
         }
         catch (HostSourceException e)
@@ -69,6 +70,9 @@ internal sealed partial class HostImportService(
 
     [LoggerMessage(2223, LogLevel.Warning, "Host import from {Source} for tenant {TenantId} was rejected: {Problem}")]
     private partial void LogImportRejected(string source, string tenantId, string problem);
+
+    [LoggerMessage(2226, LogLevel.Warning, "Host import from {Source} for tenant {TenantId}: {Skipped}")]
+    private partial void LogHostsSkipped(string source, string tenantId, string skipped);
 
     [LoggerMessage(2224, LogLevel.Error, "Host import from {Source} for tenant {TenantId} failed")]
     private partial void LogImportFailed(Exception error, string source, string tenantId);

@@ -55,7 +55,8 @@ internal sealed class CommitContentReader(
         else _problems.Add(new(source.Path, 1, 1, "The path must be a directory in the repository."));
         await tree.DownloadLfsFilesAsync(scanner.Candidates.Select(c => c.RealPath), RunbookLoader.MaxBytes, cancellationToken);
         foreach (var candidate in scanner.Candidates) await ReadRunbookFileAsync(candidate, cancellationToken);
-        var inventory = await ReadOptionalFileAsync(source.Inventory, HostFile.MaxBytes, cancellationToken);
+        var inventoryFiles = new CommitInventoryFileSystem(tree, cancellationToken);
+        var inventory = source.Inventory is { } path ? await ReadInventoryAsync(inventoryFiles, path.TrimEnd('/'), cancellationToken) : null;
         var policy = await ReadOptionalFileAsync(source.Policy, RunbookLoader.MaxBytes, cancellationToken);
         if (_totalRunbookBytes > MaxTotalRunbookBytes)
             _problems.Add(
@@ -63,6 +64,7 @@ internal sealed class CommitContentReader(
         if (_totalArchiveBytes > MaxTotalArchiveBytes)
             _problems.Add(new(source.Path, 1, 1, $"The total size of the runbook folders exceeds the limit of {MaxTotalArchiveBytes} bytes."));
         var skippedFiles = _otherFiles.Where(f => f.Format == RunbookFormat.Yaml && f.Path != source.Inventory && f.Path != source.Policy)
+            .Where(f => !inventoryFiles.ReadPaths.Contains(f.Path))
             .Where(f => !_digestsByFolder.Keys.Any(packed => RepositoryPath.IsWithin(f.RealPath, packed.Folder))).Select(f => f.Path);
         return new(commit, [.. _runbooks])
         {
@@ -73,6 +75,21 @@ internal sealed class CommitContentReader(
             Inventory = inventory,
             Policy = policy is null ? null : Encoding.UTF8.GetString(policy),
         };
+    }
+
+    private async Task<HostFile?> ReadInventoryAsync(CommitInventoryFileSystem files, string path, CancellationToken cancellationToken)
+    {
+        if (await files.GetKindAsync(path) == InventoryEntryKind.Directory)
+        {
+            var directory = await AnsibleInventoryFiles.FromDirectoryAsync(files, path);
+            foreach (var file in directory.Sources) ScanFileForSecrets(RepositoryPath.Join(path, file.Path), file.Content ?? []);
+            return AnsibleInventoryReader.Read(directory);
+        }
+
+        if (await ReadOptionalFileAsync(path, HostFile.MaxBytes, cancellationToken) is not { } bytes) return null;
+        return HostFileReader.IsAnsibleInventory(bytes, format: null)
+            ? AnsibleInventoryReader.Read(await AnsibleInventoryFiles.FromFileAsync(files, RepositoryPath.GetParent(path), bytes))
+            : HostFileReader.Read(bytes, format: null);
     }
 
     private async Task<ResolvedPath> ResolveSourcePathAsync(string path, CancellationToken cancellationToken) =>

@@ -123,6 +123,22 @@ public sealed class HostCommandTests
         JsonDocument.Parse(json.Out).RootElement.GetProperty("items").GetArrayLength().ShouldBe(2);
     }
 
+    [Theory]
+    [InlineData("prod/hosts")]
+    [InlineData("prod/")]
+    public async Task HostImport_AnsibleInventory_SendsItsVariablesButNoSecret(string path)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/hosts/import?source=s", """{"source":"s"}""");
+        using var cli = new CliTestHarness(api);
+        cli.WriteFile("prod/hosts", "web-1\nweb-2 ansible_password=plainword\n");
+        cli.WriteFile("prod/host_vars/web-1/main.yml", "ansible_port: 2232\nstripe: plainword\n");
+
+        (await cli.RunAsync("host", "import", path, "--source", "s")).ShouldBe(0, cli.Error);
+
+        api.Requests.Single().Body.ShouldContain("2232");
+        api.Requests.Single().Body.ShouldNotContain("plainword");
+    }
+
     [Fact]
     public async Task HostImport_SendsFileBytesWithDirectoryAndFileAsSource()
     {

@@ -120,9 +120,6 @@ public sealed class AnsibleInventoryImportTests
         HostFileTestHelper.ReadFile(pattern).Problems.Single().ShouldContain(problem);
 
     [Theory]
-    [InlineData("web-1 ansible_host='{{ ip }}'", "Line 1: ansible_host ... web-1 ... {{ ip }}")]
-    [InlineData("web-1 ansible_host='{{ a }}' a='{{ a }}{{ a }}'", "Line 1: ansible_host of web-1 is a template")]
-    [InlineData("win-1 ansible_connection=winrm\nme ansible_connection=local", "all 2 were skipped")]
     [InlineData("[web\nweb-1", "Line 1: A section header must be [group]")]
     [InlineData("[web:hosts:x]\nweb-1", "Line 1: A section header must be [group]")]
     [InlineData("web-1 stray", "Line 1: 'stray' must have the format name=value.")]
@@ -143,6 +140,18 @@ public sealed class AnsibleInventoryImportTests
 
         file.Problems[0].ShouldMention(problem);
         file.Hosts.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("web-1 ansible_host='{{ ip }}'", "web-1 ... ansible_host ... template")]
+    [InlineData("web-1 ansible_host='{{ a }}' a='{{ a }}{{ a }}'", "web-1 ... ansible_host ... template")]
+    [InlineData("web-1 ansible_ssh_pass=x", "web-1 ... ansible_ssh_pass")]
+    public void Read_UnknownConnection_SkipsOnlyThatHost(string line, string warning)
+    {
+        var file = HostFileTestHelper.ReadFile(line + "\nweb-2");
+
+        HostFileTestHelper.FormatHosts(file).ShouldBe(["web-2 ?@-:-"]);
+        file.Warnings.ShouldMentionEach(warning);
     }
 
     [Fact]

@@ -1,6 +1,8 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Importers.Tests.Inventories;
 
@@ -126,6 +128,36 @@ public sealed class HostImportPlannerTests
     [Fact]
     public void CreatePlan_NoEnvironmentOrUser_ReportsProblems() => CreatePlan([], "name\nweb-1", new("cmdb")).Problems.ShouldMentionEach(
         "Line 2 ... web-1 ... no environment", "Line 2 ... web-1 ... no user");
+
+    [Fact]
+    public void CreatePlan_SkippedHost_StaysWithItsJumpHost()
+    {
+        var inventory = ImportNewHosts([], "name,jump\ngate,\nweb-1,gate\nweb-2,\nweb-3,");
+        HostImportPlan Plan(string text) => HostImportPlanner.CreatePlan(inventory, HostFileTestHelper.ReadFile(text), Options, Noon);
+
+        var plan = Plan("web-1 ansible_port=2222 ansible_password=x\nweb-2");
+
+        plan.Changed.ShouldBeEmpty();
+        plan.Missing.Select(h => h.Name).ShouldBe(["web-3"]);
+        Plan("web-1 ansible_password=x").Problems.ShouldContainMention("web-1 ... ansible_password");
+    }
+
+    [Fact]
+    public void CreatePlan_ExportedHost_KeepsEverySetting()
+    {
+        var gate = new InventoryHost { Name = "gate", Address = "192.0.2.1", User = "ops", Environment = TargetEnvironment.Prod, Source = "cmdb" };
+        InventoryHost[] hosts =
+        [
+            gate with { Certificate = true, LoginProfile = true, NetworkSegment = "dmz", Labels = gate.Labels.Add("passive", "true").Add("group", "a b") },
+            gate with { Name = "web", Port = 2222, JumpHost = "gate", KeyCredential = "key", BecomeCredential = "sudo", KeyExchange = "curve25519-sha256" },
+        ];
+
+        var file = HostFileTestHelper.ReadFile($"[{string.Join(',', hosts.Select(host => JsonSerializer.Serialize(host, WireJson.Options)))}]");
+
+        var added = HostImportPlanner.CreatePlan(ImmutableDictionary<string, InventoryHost>.Empty, file, Options, Noon).Added;
+        added.Length.ShouldBe(2);
+        hosts.Zip(added, HostFieldDefinitions.Schema.ListChangedFields).SelectMany(fields => fields).ShouldBeEmpty();
+    }
 
     private static HostImportPlan CreatePlan(Dictionary<string, InventoryHost> inventory, string csv, HostImportOptions? options = null) =>
         HostImportPlanner.CreatePlan(inventory, HostFileTestHelper.ReadFile(csv, HostFileFormat.Csv), options ?? Options, Noon);

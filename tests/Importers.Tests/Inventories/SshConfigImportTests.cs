@@ -33,7 +33,7 @@ public sealed class SshConfigImportTests
             "bastion deploy@-:22 via ''", "db-1 postgres@192.0.2.5:- via 'gate.example.com'", "gate.example.com ops@-:2200 via ''",
             "web-1 deploy@web-1.example.com:2222 via 'bastion'", "web-2 deploy@web-2.example.com:2222 via 'bastion'",
         ]);
-        file.Warnings.ShouldBe(["Match blocks were skipped."]);
+        file.Warnings.ShouldBeEmpty();
     }
 
     /// <summary>If each name became a separate host, a selector would match the same machine several times.</summary>
@@ -104,13 +104,18 @@ public sealed class SshConfigImportTests
         """).ShouldBe(["bastion ?@-:- via ''", "web-1 ?@-:- via 'bastion'"]);
 
     [Theory]
-    [InlineData("ProxyCommand nc -X 5 -x proxy:1080 %h %p", "ProxyCommand ... web-1 ... not imported")]
-    [InlineData("ProxyJump a:b:c:d:port@", "ProxyJump ... web-1 ... not imported")]
-    public void Read_UnsupportedProxyOption_ReportsWarning(string option, string warning)
+    [InlineData("ProxyCommand nc -X 5 -x proxy:1080 %h %p", "web-1 ... ProxyCommand")]
+    [InlineData("ProxyJump a:b:c:d:port@", "web-1 ... ProxyJump")]
+    [InlineData("Include more", "web-1 ... included file")]
+    [InlineData("CanonicalizeHostname yes\nCanonicalDomains example.com", "web-1 ... CanonicalDomains")]
+    [InlineData("Match host web-* exec \"on-vpn\"\n  Port 2222", "web-1 ... Match exec")]
+    [InlineData("Match user ann\n  HostName other", "web-1 ... Match user")]
+    [InlineData("ProxyJump gate\nMatch host gate localuser ann\n  User other", "web-1 ... jump host ... Match localuser")]
+    public void Read_UnknownConnection_SkipsOnlyThatHost(string option, string warning)
     {
-        var file = HostFileTestHelper.ReadFile($"Host web-1\n  {option}\n");
+        var file = HostFileTestHelper.ReadFile($"Host db\n  User ops\nHost web-1\n  {option}\nMatch exec on-vpn\n  Compression yes\n");
 
-        HostFileTestHelper.FormatHosts(file).ShouldBe(["web-1 ?@-:-"]);
+        HostFileTestHelper.FormatHosts(file).ShouldBe(["db ops@-:- via ''"]);
         file.Warnings.ShouldMentionEach(warning);
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Testing.Facts;
 
 namespace Cavra.Actors.Importers.Tests.Inventories;
@@ -34,14 +35,52 @@ public sealed class SshJumpHostDifferentialTests
     [InlineData("ProxyCommand ssh -o HostName=192.0.2.9 -W %h:%p gate")]
     [InlineData("ProxyCommand ssh -o ProxyJump=outer -W %h:%p gate")]
     public void Read_JumpHostThatCannotBeKept_IsReported(string option) =>
-        HostFileTestHelper.ReadFile($"Host web\n  {option}\n").Warnings.Single().ShouldMention("web ... not imported");
+        HostFileTestHelper.ReadFile($"Host web\n  {option}\n").Warnings.Single().ShouldMention("web ... skipped");
 
     [Fact]
-    public void Read_MoreLostJumpHostsThanWarnings_CountsTheRest()
+    public void Read_MoreSkippedHostsThanWarnings_NamesThemAll()
     {
         var names = string.Join(' ', Enumerable.Range(1, 25).Select(n => $"web-{n}"));
 
-        HostFileTestHelper.ReadFile($"Host {names}\n  ProxyJump %u@gate\n").Warnings[^1].ShouldMention("5 more hosts");
+        HostFileTestHelper.ReadFile($"Host {names}\n  ProxyJump %u@gate\n").Warnings.Single().ShouldMention("web-1, ... web-25 ");
+    }
+
+    [Theory]
+    [InlineData("Match host *.example.com\n  Port 2201\nMatch host web\n  User wrong")]
+    [InlineData("Match originalhost WEB,db !host other\n  Port 2202")]
+    [InlineData("Match all\n  User shop\nMatch user shop\n  Port 2203")]
+    [InlineData("Match final host web.example.com\n  Port 2204\nHost web.example.com\n  User second")]
+    [InlineData("Match canonical all\n  Port 2205\nHost web.example.com\n  User never")]
+    public async Task Read_MatchBlock_HasTheAddressUserAndPortThatSshUses(string blocks)
+    {
+        TestPrograms.Require("ssh");
+        var config = $"Host web\n  HostName %h.example.com\n{blocks}\n";
+
+        var host = HostFileTestHelper.ReadFile(config).Hosts.Single(h => h.Name == "web");
+
+        var expected = await ReadSshSettingsAsync(config, ["web"]);
+        $"{host.User ?? Environment.UserName} {host.Address} {host.Port ?? 22}"
+            .ShouldBe($"{expected["user"].Single()} {expected["hostname"].Single()} {expected["port"].Single()}");
+    }
+
+    [Theory]
+    [InlineData("web")]
+    [InlineData("db")]
+    public async Task Read_IncludeWithinBlock_AppliesOnlyWhereThatBlockDoes(string name)
+    {
+        TestPrograms.Require("ssh");
+        const string Included = "Host web db\n  Port 2206\nHost other\n";
+        const string Config = "Host web\nInclude FILE\n  User shop\nHost *\n  User ops\n  Port 2207\n";
+        var path = Path.GetTempFileName();
+        await File.WriteAllTextAsync(path, Included);
+        var expected = await ReadSshSettingsAsync(Config.Replace("FILE", path, StringComparison.Ordinal), [name]);
+        File.Delete(path);
+
+        var host = HostFileTestHelper.ReadFile(
+            Config.Replace("Include FILE", $"{SshConfigLogins.IncludeStart}\n{Included}{SshConfigLogins.IncludeEnd}", StringComparison.Ordinal))
+            .Hosts.Single(h => h.Name == name);
+
+        $"{host.User} {host.Port}".ShouldBe($"{expected["user"].Single()} {expected["port"].Single()}");
     }
 
     private static async Task<ILookup<string, string>> ReadSshSettingsAsync(string config, string[] arguments)

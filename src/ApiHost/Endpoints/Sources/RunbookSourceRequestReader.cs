@@ -50,6 +50,8 @@ internal static class RunbookSourceRequestReader
                 "The environment to assign to imported hosts that do not specify one"),
             User = body.ReadName("user", "The SSH user to assign to imported hosts that do not specify one", 256),
             KeyCredential = body.ReadName("key_credential", "The ID of the SSH key credential to assign to imported hosts that do not have one", 128),
+            Adopt = body.Flag(
+                "adopt", "Whether the inventory takes over hosts that were added manually or imported from another source (default: false)") ?? false,
             Policy = body.ReadName(
                 "policy", "The path of the tenant's policy file in the repository. An admin must accept each change", MaxPathLength),
         };

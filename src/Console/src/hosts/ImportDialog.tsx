@@ -77,7 +77,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
               change({ source: e.target.files?.[0]?.name ?? '' })
             }}
           />
-          <span className="hint">Ansible inventory, SSH config, CSV or JSON</span>
+          <span className="hint">Ansible inventory, SSH config, CSV or JSON. If the inventory has host_vars or group_vars, use cavra host import, which reads them.</span>
         </div>
         <Field label="Source name" mono hint="If you reuse a source name, hosts from the earlier import that are not in this file are marked as missing" {...bind('source')} />
       </FormSection>

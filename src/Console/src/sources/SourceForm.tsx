@@ -18,6 +18,7 @@ const textOf = (source: Source | undefined) => ({
   environment: source?.environment ?? '',
   user: source?.user ?? '',
   key_credential: source?.key_credential ?? '',
+  adopt: source?.adopt ? 'yes' : '',
   policy: source?.policy ?? '',
 })
 
@@ -28,9 +29,9 @@ export function SourceForm({ source, onClose, onDone }: { source?: Source; onClo
   const [refused, setRefused] = useState<Problem>()
   const wrong = atFields(refused, fields, { ofCode: { unknown_credential: 'credential' } })
   const save = async () => {
-    const { name, host_keys, ...texts } = fields
+    const { name, host_keys, adopt, ...texts } = fields
     const given = Object.fromEntries(Object.entries(texts).filter(([, value]) => value.trim() !== ''))
-    const body = { ...given, url: texts.url.trim(), host_keys: host_keys.split('\n').filter((key) => key.trim() !== ''), every_seconds: source?.every_seconds ?? 60, version: source?.version ?? 0 }
+    const body = { ...given, url: texts.url.trim(), adopt: !!adopt, host_keys: host_keys.split('\n').filter((key) => key.trim() !== ''), every_seconds: source?.every_seconds ?? 60, version: source?.version ?? 0 }
     const saved = await put('/api/v1/sources/{id}', { params: { path: { id: name.trim() } }, body })
     void queries.invalidateQueries({ queryKey: ['sources'] })
     void queries.invalidateQueries({ queryKey: ['source', saved.name] })
@@ -57,11 +58,12 @@ export function SourceForm({ source, onClose, onDone }: { source?: Source; onClo
         <CredentialPicker label="Credential (optional)" hint="A credential with read access: a token, user:token or an SSH key" {...bind('credential')} />
         {(/^ssh:|^[^/]+@[^/]+:/.test(fields.url.trim()) || !areUnused('host_keys')) && <Field label="Host keys (SSH only)" lines hint="One per line, in known_hosts format without the hostname" {...bind('host_keys')} />}
       </FormSection>
-      <FormSection title="Sync hosts from an inventory" collapsed={areUnused('inventory', 'environment', 'user', 'key_credential')}>
+      <FormSection title="Sync hosts from an inventory" collapsed={areUnused('inventory', 'environment', 'user', 'key_credential', 'adopt')}>
         <Field label="Inventory (optional)" mono hint="Path to an inventory file in the repository" {...bind('inventory')} />
         <Field label="Default environment for hosts" hint="Used when the inventory does not set one" choices={['', 'dev', 'staging', 'prod'].map((e) => [e, e || 'None'])} {...bind('environment')} />
         <Field label="Default user for hosts" mono hint="Used when the inventory does not set one" {...bind('user')} />
         <CredentialPicker label="Default SSH key for hosts" environment={fields.environment} hint="Used for hosts that have no key yet" {...bind('key_credential')} />
+        <Field label="If hosts already exist" choices={[['', 'Reject the commit'], ['yes', 'Take them over']]} {...bind('adopt')} />
       </FormSection>
       <FormSection title="Policy and signed commits" collapsed={areUnused('policy', 'signers')}>
         <Field label="Policy (optional)" mono hint="Path to a policy file in the repository. An admin must accept each change." {...bind('policy')} />

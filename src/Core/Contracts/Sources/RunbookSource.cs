@@ -60,6 +60,10 @@ public sealed record RunbookSource : IRegistryItem<RunbookSource>
     /// <summary>The default key credential for hosts that do not have one yet.</summary>
     public string? KeyCredential { get; init; }
 
+    /// <summary>Whether the inventory takes over hosts that were added manually or imported from another source; absent if not.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Adopt { get; init; }
+
     /// <summary>The path of the tenant's policy file in the repository; null for none. An admin must accept each change to the file.</summary>
     public string? Policy { get; init; }
 
@@ -138,7 +142,7 @@ public sealed record SourceState
     /// <summary>Skipped paths in the runbook directory: YAML files without a <c>runbook_id</c>, and unusable links and submodules.</summary>
     public ImmutableArray<string> LeftOut { get; init; } = [];
 
-    /// <summary>The scripts of the commit's runbooks that policy denies, or that need two approvers; absent when there are none.</summary>
+    /// <summary>The skipped hosts, and the scripts that policy denies or that need two approvers; absent when there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Warnings { get; init; }
 

@@ -63,6 +63,7 @@ public sealed record SourceAuditChange(DateTimeOffset At, string Action, string 
         ("environment", before.Environment != after.Environment),
         ("user", before.User != after.User),
         ("key_credential", before.KeyCredential != after.KeyCredential),
+        ("adopt", before.Adopt != after.Adopt),
         ("every_seconds", before.EverySeconds != after.EverySeconds),
     }.Where(f => f.Differs).Select(f => f.Name);
 }

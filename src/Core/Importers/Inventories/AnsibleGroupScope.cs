@@ -24,7 +24,8 @@ internal sealed class AnsibleGroupScope
         GroupLabel = builder.JoinLabelValues(LabelSelectorTerm.GroupKey, groups);
         var labels = new Dictionary<string, string?>(StringComparer.Ordinal);
         foreach (var (key, value) in variables.SelectMany(v => v)) (IsLabelVariable(key) ? labels : _connectionVariables)[key] = value;
-        var templates = labels.Where(l => l.Value is { } value && AnsibleTemplateExpander.ContainsTemplate(value))
+        var templates = labels.Where(l => l.Value is { } value and not AnsibleVariableReader.UnknownValue)
+            .Where(l => AnsibleTemplateExpander.ContainsTemplate(l.Value!))
             .Take(TargetLabels.MaxCount).ToList();
         Labels = [.. builder.BuildLabels(order.SortByUsefulness(labels.Except(templates)))
             .Select(l => new KeyValuePair<string, string?>(l.Key, l.Value)), .. templates];

@@ -47,15 +47,19 @@ internal sealed class AnsibleInventoryBuilder(HostFileBuilder builder)
     public void AddGroup(string group, int line) => GetOrAddGroup(group, line);
 
     /// <summary>Resolves each host's inherited variables and adds the hosts to the host file builder.</summary>
-    public void ResolveAndAddHosts()
+    public void ResolveAndAddHosts(AnsibleInventoryFiles files)
     {
+        AssignUngroupedHosts();
+        AddVariableFiles(files);
         var depths = ComputeGroupDepths();
         var parents = BuildMemberToGroupLookup(g => g.Children);
         var directGroups = BuildMemberToGroupLookup(g => g.Hosts);
-        var order = new LabelRanker(_groups.Where(g => g.Key != AllGroup).Select(g => g.Value.Variables), _hosts.Values.Select(h => h.Variables));
+        var order = new LabelRanker(
+            _groups.Where(g => g.Key != AllGroup).SelectMany(g => new[] { g.Value.Variables, g.Value.FileVariables }),
+            _hosts.Values.Select(h => h.Variables));
         // Check the limit for all hosts first, because merging that many variables takes seconds.
         foreach (var (name, host) in _hosts.DistinctBy(pair => GetScopeKey(pair.Key), StringComparer.Ordinal))
-            CountInheritedOrThrow(FindInheritedGroups(directGroups[name], parents).Sum(group => 1 + _groups[group].Variables.Count), host);
+            CountInheritedOrThrow(FindInheritedGroups(directGroups[name], parents).Sum(group => _groups[group].Size), host);
 
         var scopes = new Dictionary<string, AnsibleGroupScope>(StringComparer.Ordinal);
         foreach (var (name, host) in _hosts)
@@ -63,10 +67,29 @@ internal sealed class AnsibleInventoryBuilder(HostFileBuilder builder)
             var scopeKey = GetScopeKey(name);
             if (!scopes.TryGetValue(scopeKey, out var scope))
                 scopes[scopeKey] = scope = BuildScope(FindInheritedGroups(directGroups[name], parents), depths, order);
-            AnsibleHostConverter.AddHost(builder, name, host.Line, host.Variables, scope, order);
+            AnsibleHostConverter.AddHost(builder, name, files.IsDirectory ? 0 : host.Line, host.Variables, scope, order);
         }
 
         string GetScopeKey(string hostName) => string.Join('\n', directGroups[hostName].Order(StringComparer.Ordinal));
+    }
+
+    private void AssignUngroupedHosts()
+    {
+        GetOrAddGroup(AllGroup, 0);
+        var ungrouped = GetOrAddGroup(UngroupedGroup, 0).Hosts;
+        ungrouped.UnionWith(_hosts.Keys);
+        ungrouped.ExceptWith(_groups.Where(g => g.Key is not (AllGroup or UngroupedGroup)).SelectMany(g => g.Value.Hosts));
+    }
+
+    private void AddVariableFiles(AnsibleInventoryFiles files)
+    {
+        var names = _groups.Values.SelectMany(g => g.Variables.Keys).Concat(_hosts.Values.SelectMany(h => h.Variables.Keys));
+        var reader = new AnsibleVariableReader(files, names.ToHashSet(StringComparer.Ordinal), builder);
+        foreach (var (name, group) in _groups) group.FileVariables = reader.Read(AnsibleInventoryFiles.GroupDirectory, name);
+        foreach (var (name, host) in _hosts)
+        {
+            foreach (var (key, value) in reader.Read(AnsibleInventoryFiles.HostDirectory, name)) host.Variables[key] = value;
+        }
     }
 
     private HashSet<string> FindInheritedGroups(IEnumerable<string> directGroups, ILookup<string, string> parents)
@@ -85,10 +108,12 @@ internal sealed class AnsibleInventoryBuilder(HostFileBuilder builder)
 
     private AnsibleGroupScope BuildScope(HashSet<string> groups, Dictionary<string, int> depths, LabelRanker order)
     {
-        // Use Ansible's precedence: a child group overrides its parent, the later name wins at equal depth, and host variables override all
-        // groups.
-        var ordered = groups.OrderBy(g => depths[g]).ThenBy(g => g, StringComparer.Ordinal).Select(g => _groups[g].Variables).ToList();
-        return new AnsibleGroupScope(builder, groups.Except([AllGroup, UngroupedGroup]), ordered, order);
+        // Use Ansible's precedence: a child group overrides its parent, and the higher priority or later name wins at equal depth. Any file in
+        // group_vars overrides every group's variables in the inventory.
+        var ordered = groups.OrderBy(g => depths[g]).ThenBy(g => _groups[g].Priority).ThenBy(g => g, StringComparer.Ordinal)
+            .Select(g => _groups[g]).ToList();
+        var variables = ordered.Select(g => g.Variables).Concat(ordered.Select(g => g.FileVariables)).ToList();
+        return new AnsibleGroupScope(builder, groups.Except([AllGroup, UngroupedGroup]), variables, order);
     }
 
     private void CountInheritedOrThrow(int count, InventoryHostEntry host)
@@ -108,7 +133,8 @@ internal sealed class AnsibleInventoryBuilder(HostFileBuilder builder)
     {
         if (_groups.TryGetValue(name, out var group))
             return group;
-        if (_groups.Count >= MaxGroups) throw new HostFileException(line, $"The file has more than {MaxGroups} groups.");
+        if (_groups.Count >= MaxGroups && name is not (AllGroup or UngroupedGroup))
+            throw new HostFileException(line, $"The file has more than {MaxGroups} groups.");
         return _groups[name] = new InventoryGroupEntry(line);
     }
 
@@ -144,6 +170,13 @@ internal sealed class AnsibleInventoryBuilder(HostFileBuilder builder)
         public HashSet<string> Children { get; } = new(StringComparer.Ordinal);
 
         public Dictionary<string, string?> Variables { get; } = new(StringComparer.Ordinal);
+
+        public Dictionary<string, string?> FileVariables { get; set; } = new(StringComparer.Ordinal);
+
+        public int Size => 1 + Variables.Count + FileVariables.Count;
+
+        public int Priority =>
+            int.TryParse(Variables.GetValueOrDefault("ansible_group_priority"), CultureInfo.InvariantCulture, out var priority) ? priority : 1;
     }
 
     private sealed class InventoryHostEntry(int line)

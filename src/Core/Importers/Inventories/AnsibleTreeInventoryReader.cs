@@ -11,23 +11,23 @@ internal static class AnsibleTreeInventoryReader
     private const string MetaKey = "_meta";
 
     /// <summary>Reads an inventory tree. Hosts and child groups are either a mapping (YAML) or a list of names (JSON).</summary>
-    public static void Read(RawNode root, AnsibleInventoryBuilder groups, HostFileBuilder builder)
+    public static void Read(RawNode root, AnsibleInventoryBuilder groups)
     {
         if (root is not RawMap map)
             throw new HostFileException(root.Mark.Line, "An Ansible inventory must be a mapping of groups, such as 'all:'.");
-        foreach (var group in map.Fields.Where(f => f.Name != MetaKey)) ReadGroup(group, groups, builder);
+        foreach (var group in map.Fields.Where(f => f.Name != MetaKey)) ReadGroup(group, groups);
         if (map[MetaKey] is not RawMap meta || meta["hostvars"] is not RawMap hosts)
             return;
         // A host that appears only under `hostvars` belongs to no group.
-        foreach (var host in hosts.Fields) ReadHost("ungrouped", host, groups, builder);
+        foreach (var host in hosts.Fields) ReadHost("ungrouped", host, groups);
     }
 
-    private static void ReadGroup(RawField group, AnsibleInventoryBuilder groups, HostFileBuilder builder)
+    private static void ReadGroup(RawField group, AnsibleInventoryBuilder groups)
     {
         var line = group.Mark.Line;
         groups.AddGroup(group.Name, line);
         // In the oldest JSON format, a group is just a list of hosts.
-        if (group.Value is RawList hostList) ReadHosts(group.Name, hostList, groups, builder);
+        if (group.Value is RawList hostList) ReadHosts(group.Name, hostList, groups);
         if (group.Value is not RawMap parts)
         {
             if (group.Value is not (RawList or RawScalar { Scalar: ScalarKind.Null })) throw CreateUnexpectedKeyError(group);
@@ -39,16 +39,17 @@ internal static class AnsibleTreeInventoryReader
             switch (part.Name)
             {
                 case "hosts":
-                    ReadHosts(group.Name, part.Value, groups, builder);
+                    ReadHosts(group.Name, part.Value, groups);
                     break;
                 case "vars" when part.Value is RawMap variables:
-                    foreach (var (key, value) in ReadVariables(variables, builder)) groups.SetGroupVariable(group.Name, key, value, part.Mark.Line);
+                    foreach (var (key, value) in AnsibleVariableReader.ReadMap(variables))
+                        groups.SetGroupVariable(group.Name, key, value, part.Mark.Line);
                     break;
                 case "children" when part.Value is RawMap children:
                     foreach (var child in children.Fields)
                     {
                         groups.AddChildGroup(group.Name, child.Name, child.Mark.Line);
-                        ReadGroup(child, groups, builder);
+                        ReadGroup(child, groups);
                     }
 
                     break;
@@ -63,12 +64,12 @@ internal static class AnsibleTreeInventoryReader
         }
     }
 
-    private static void ReadHosts(string group, RawNode hosts, AnsibleInventoryBuilder groups, HostFileBuilder builder)
+    private static void ReadHosts(string group, RawNode hosts, AnsibleInventoryBuilder groups)
     {
         switch (hosts)
         {
             case RawMap map:
-                foreach (var host in map.Fields) ReadHost(group, host, groups, builder);
+                foreach (var host in map.Fields) ReadHost(group, host, groups);
                 break;
             case RawList list when list.Items.All(i => i is RawScalar):
                 foreach (var host in list.Items.Cast<RawScalar>()) groups.AddHosts(group, host.Text, [], host.Mark.Line);
@@ -82,23 +83,10 @@ internal static class AnsibleTreeInventoryReader
         }
     }
 
-    private static void ReadHost(string group, RawField host, AnsibleInventoryBuilder groups, HostFileBuilder builder)
+    private static void ReadHost(string group, RawField host, AnsibleInventoryBuilder groups)
     {
         if (host.Value is not (RawMap or RawScalar { Scalar: ScalarKind.Null })) throw CreateUnexpectedKeyError(host);
-        groups.AddHosts(group, host.Name, host.Value is RawMap map ? ReadVariables(map, builder) : [], host.Mark.Line);
-    }
-
-    private static List<KeyValuePair<string, string?>> ReadVariables(RawMap map, HostFileBuilder builder)
-    {
-        var variables = new List<KeyValuePair<string, string?>>(map.Fields.Count);
-        foreach (var field in map.Fields)
-        {
-            if (field.Value is RawScalar scalar)
-                variables.Add(new(field.Name, scalar.Scalar == ScalarKind.Boolean ? AnsibleBoolean.ToLabelValue(scalar.Text) : scalar.Text));
-            else if (!field.Name.StartsWith("ansible_", StringComparison.Ordinal)) builder.RecordRejectedLabel(field.Name);
-        }
-
-        return variables;
+        groups.AddHosts(group, host.Name, host.Value is RawMap map ? AnsibleVariableReader.ReadMap(map) : [], host.Mark.Line);
     }
 
     private static HostFileException CreateUnexpectedKeyError(RawField field) =>

@@ -8,6 +8,7 @@ internal sealed class HostFieldMapper
 {
     private const string AddressProperty = "address";
     private const string CertificateProperty = "certificate";
+    private const string SegmentProperty = "network_segment";
 
     // Order matters: the first alias present wins, and each field maps to one property. If `name` is present, `hostname` is the address.
     private static readonly (string Part, string[] Words)[] PropertyAliases =
@@ -34,6 +35,8 @@ internal sealed class HostFieldMapper
         ("login_from", ["login_from"]),
         ("key_exchange", ["key_exchange"]),
         (CertificateProperty, [CertificateProperty]),
+        ("login_profile", ["login_profile"]),
+        (SegmentProperty, [SegmentProperty]),
         ("become_method", ["become_method", "ansible_become_method"]),
         ("become_credential", ["become_credential"]),
         ("host_keys", ["host_keys", "host_key"]),
@@ -48,6 +51,8 @@ internal sealed class HostFieldMapper
     private readonly Dictionary<string, int> _columnByProperty = new(StringComparer.Ordinal);
     private readonly List<(string Label, int Index)> _labelColumns = [];
     private string? _addressWarning;
+    private bool _isCavraExport;
+    private int _missingSinceColumn;
 
     private HostFieldMapper()
     {
@@ -60,7 +65,11 @@ internal sealed class HostFieldMapper
     public static HostFieldMapper? FromFieldNames(IReadOnlyList<string> names)
     {
         var normalized = names.Select(NormalizeFieldName).ToList();
-        var fields = new HostFieldMapper();
+        var fields = new HostFieldMapper
+        {
+            _isCavraExport = normalized.Contains("host_key_fingerprints"),
+            _missingSinceColumn = normalized.IndexOf("missing_since"),
+        };
         foreach (var (property, aliases) in PropertyAliases)
         {
             var index = aliases.Select(k => normalized.FindIndex(w => w == k))
@@ -69,8 +78,9 @@ internal sealed class HostFieldMapper
         }
 
         if (!fields._columnByProperty.ContainsKey("name")) return null;
-        // Other tools use `certificate` for a TLS certificate. Map it only when `login_from` is also present, as in Cavra's own exports.
-        if (!fields._columnByProperty.ContainsKey("login_from")) fields._columnByProperty.Remove(CertificateProperty);
+        // Other tools use `certificate` for a TLS certificate, and `network_segment` for their own networks.
+        if (!fields._isCavraExport && !fields._columnByProperty.ContainsKey("login_from")) fields._columnByProperty.Remove(CertificateProperty);
+        if (!fields._isCavraExport) fields._columnByProperty.Remove(SegmentProperty);
         for (var i = 0; i < normalized.Count; i++)
         {
             if (normalized[i].Length == 0 || fields._columnByProperty.ContainsValue(i)
@@ -95,6 +105,12 @@ internal sealed class HostFieldMapper
             return;
         }
 
+        if (_missingSinceColumn >= 0 && row[_missingSinceColumn] is RawScalar { Text.Length: > 0 })
+        {
+            builder.SkipHost(name, "missing_since says that the source no longer lists the host");
+            return;
+        }
+
         if (_addressWarning is not null) builder.AddWarning(_addressWarning);
         var (tagLabels, tagGroups) = HostTagParser.ParseTags(GetValue(row, "labels"));
         var groups = builder.JoinLabelValues(
@@ -109,13 +125,16 @@ internal sealed class HostFieldMapper
             JumpHost = GetText(row, "jump_host"),
             KeyCredential = GetText(row, "key_credential"),
             Certificate = bool.TryParse(GetText(row, CertificateProperty), out var isCertified) ? isCertified : null,
+            LoginProfile = GetText(row, "login_profile") is null ? null : ((RawScalar)GetValue(row, "login_profile")!).IsTruthy,
+            NetworkSegment = GetText(row, SegmentProperty),
             LoginFrom = GetText(row, "login_from"),
             KeyExchange = GetText(row, "key_exchange"),
             BecomeMethod = builder.ParseBecomeMethod(GetText(row, "become_method")),
             BecomeCredential = GetText(row, "become_credential"),
             HostKeys = ReadHostKeys(row, line, builder),
             Environment = builder.ParseEnvironment(GetText(row, "environment"), line),
-            Labels = builder.BuildLabels(groups is null ? labels : labels.Prepend(new(LabelSelectorTerm.GroupKey, groups))),
+            Labels = builder.BuildLabels(
+                groups is null ? labels : labels.Prepend(new(LabelSelectorTerm.GroupKey, groups)), arePublic: _isCavraExport),
         });
     }
 

@@ -48,6 +48,12 @@ public sealed record ListedHost(string Name, int Line)
     /// <summary>The SSH key exchange algorithms, or <c>default</c> to restore OpenSSH's default.</summary>
     public string? KeyExchange { get; init; }
 
+    /// <summary>Whether SSH steps get the variables of the user's login profile.</summary>
+    public bool? LoginProfile { get; init; }
+
+    /// <summary>The network segment of the workers that can reach the host.</summary>
+    public string? NetworkSegment { get; init; }
+
     /// <summary>The privilege escalation program, such as sudo or doas.</summary>
     public BecomeMethod? BecomeMethod { get; init; }
 
@@ -82,4 +88,10 @@ public sealed record HostFile(ImmutableArray<ListedHost> Hosts, ImmutableArray<s
 {
     /// <summary>The maximum size of a host file, in bytes.</summary>
     public const int MaxBytes = 8 << 20;
+
+    /// <summary>The hosts that the file lists, but whose connection settings are unknown. An import leaves them as they are.</summary>
+    public ImmutableArray<string> SkippedHosts { get; init; } = [];
+
+    /// <summary>The <see cref="Warnings"/> that name the <see cref="SkippedHosts"/>.</summary>
+    public ImmutableArray<string> SkipMessages { get; init; } = [];
 }

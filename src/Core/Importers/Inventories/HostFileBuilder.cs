@@ -19,13 +19,13 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     private readonly HashSet<string> _unknownEnvironments = new(StringComparer.OrdinalIgnoreCase);
     private readonly SortedSet<string> _hostsWithPasswords = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, SortedSet<string>> _hostsByBecomeUser = new(StringComparer.Ordinal);
-    private readonly List<string> _skippedMessages = [];
-    private readonly HashSet<string> _unreportedProxyHosts = new(StringComparer.Ordinal);
-    private int _skippedCount;
+    private readonly SortedSet<string> _unlabeledVariables = new(StringComparer.Ordinal);
+    private readonly SkippedHostList _skipped = new();
 
     /// <summary>Adds a host, or records an error if its name is invalid or a duplicate.</summary>
     public void AddHost(ListedHost host)
     {
+        if (_skipped.Contains(host.Name)) return;
         if (!InventoryHost.IsValidName(host.Name))
             AddProblem(host.Line,
                 $"'{HostSelector.SanitizeForMessage(host.Name)}' is not a valid host name. Use letters, digits, dots, underscores or dashes, starting with a "
@@ -36,13 +36,11 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     }
 
     /// <summary>Records that a host is not imported, and why.</summary>
-    public void SkipHost(string host, string reason)
-    {
-        _skippedCount++;
-        var message = $"Host {HostSelector.SanitizeForMessage(host)} was skipped: {reason}.";
-        if (_skippedMessages.Count < MaxMessages) _skippedMessages.Add(message);
-        AddWarning(message);
-    }
+    /// <param name="address">The host's address if it is known, under which other hosts may use it as their jump host.</param>
+    public void SkipHost(string host, string reason, string? address = null) => _skipped.Add(host, reason, address);
+
+    /// <summary>Records the hosts that an earlier reading has skipped.</summary>
+    public void RestoreSkippedHosts(IEnumerable<string> hosts, IEnumerable<string> messages) => _skipped.Restore(hosts, messages);
 
     /// <summary>Records an error that prevents the import.</summary>
     public void AddProblem(int line, string message)
@@ -55,14 +53,6 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     public void AddWarning(string message)
     {
         if (_warnings.Count < MaxMessages && !_warnings.Contains(message, StringComparer.Ordinal)) _warnings.Add(message);
-    }
-
-    /// <summary>Warns that a jump host could not be parsed from an ssh proxy option.</summary>
-    public void WarnUnsupportedProxy(string host, string option)
-    {
-        var message = $"The {option} of {HostSelector.SanitizeForMessage(host)} was not imported; set its jump host manually.";
-        AddWarning(message);
-        if (!_warnings.Contains(message, StringComparer.Ordinal)) _unreportedProxyHosts.Add(host);
     }
 
     /// <summary>Parses a port number. Records an error and returns null if it is invalid.</summary>
@@ -103,14 +93,15 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     /// <summary>
     /// Converts fields to labels in order, up to the per-host limit. Invalid labels and possible secrets are skipped with a warning.
     /// </summary>
-    public ImmutableSortedDictionary<string, string> BuildLabels(IEnumerable<KeyValuePair<string, string?>> fields)
+    /// <param name="arePublic">Whether the fields are already labels in Cavra, so that none is a secret.</param>
+    public ImmutableSortedDictionary<string, string> BuildLabels(IEnumerable<KeyValuePair<string, string?>> fields, bool arePublic = false)
     {
         var labels = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         foreach (var (key, value) in fields)
         {
             if (string.IsNullOrWhiteSpace(value)) continue;
-            if (value.Contains("{{", StringComparison.Ordinal) || TargetLabels.ValidateLabel(key, value.Trim()) is not null
-                || SecretFieldDetector.IsLikelySecret(key, value)) _rejectedLabels.Add(key);
+            var isWithheld = !arePublic && (value.Contains("{{", StringComparison.Ordinal) || SecretFieldDetector.IsLikelySecret(key, value));
+            if (isWithheld || TargetLabels.ValidateLabel(key, value.Trim()) is not null) _rejectedLabels.Add(key);
             else if (labels.Count < TargetLabels.MaxCount || labels.ContainsKey(key)) labels[key] = value.Trim();
             else _excessLabels.Add(key);
         }
@@ -150,9 +141,13 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     /// <summary>Records a field that cannot be a label because its value is a list or a mapping.</summary>
     public void RecordRejectedLabel(string key) => _rejectedLabels.Add(key);
 
+    /// <summary>Records a variable of <c>host_vars</c> or <c>group_vars</c> that is not meant to be a label.</summary>
+    public void RecordUnlabeledVariable(string key) => _unlabeledVariables.Add(key);
+
     /// <summary>Resolves jump hosts and returns the collected hosts, errors and warnings.</summary>
     public HostFile Build()
     {
+        _skipped.RemoveDependents(_hosts);
         if (_problems.Count == 0) ResolveJumpsAndCheckAddresses();
         AddListWarning("These fields were not imported as labels because they are lists, templates, long values or possible secrets", _rejectedLabels);
         AddListWarning($"These labels were not imported because a host can have at most {TargetLabels.MaxCount} labels", _excessLabels);
@@ -161,16 +156,14 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
         foreach (var (account, hosts) in _hostsByBecomeUser.Take(MaxMessages))
             AddListWarning($"Ansible runs tasks as {HostSelector.SanitizeForMessage(account)}. To do the same in Cavra, set become: {HostSelector.SanitizeForMessage(account)} on the steps. Affected "
                 + "hosts", hosts);
-        // Report this beyond the limit on warnings: these hosts would otherwise lose their jump host unnoticed.
-        if (_unreportedProxyHosts.Count > 0) _warnings.Add($"The jump hosts of {_unreportedProxyHosts.Count} more hosts were not imported.");
-        if (_hosts.Count == 0 && _problems.Count == 0)
+        AddListWarning("These variables of host_vars and group_vars were not imported as labels", _unlabeledVariables);
+        if (_hosts.Count + _skipped.Names.Count + _problems.Count == 0) AddProblem(0, "The file lists no hosts.");
+        ImmutableArray<string> skipMessages = [.. _skipped.FormatMessages()];
+        return new(_problems.Count > 0 ? [] : [.. _hosts.Values], [.. _problems], [.. skipMessages, .. _warnings])
         {
-            AddProblem(0, _skippedCount == 0 ? "The file lists no hosts."
-                : $"The file has no hosts that can be imported: all {_skippedCount} were skipped.");
-            foreach (var message in _skippedMessages) AddProblem(0, message);
-        }
-
-        return new(_problems.Count > 0 ? [] : [.. _hosts.Values], [.. _problems], [.. _warnings]);
+            SkippedHosts = [.. _skipped.Names],
+            SkipMessages = skipMessages,
+        };
     }
 
     private void AddListWarning(string message, SortedSet<string> keys)

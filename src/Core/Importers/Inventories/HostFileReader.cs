@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Inventories;
 
@@ -26,6 +27,26 @@ public static partial class HostFileReader
         return builder.Build();
     }
 
+    /// <summary>Returns whether a file is read as an Ansible inventory. One that cannot be parsed counts, because it may hold secrets.</summary>
+    public static bool IsAnsibleInventory(ReadOnlySpan<byte> bytes, HostFileFormat? format)
+    {
+        if (format is HostFileFormat.Csv or HostFileFormat.SshConfig) return false;
+        try
+        {
+            var text = HostFileDecoder.Decode(bytes);
+            return !string.IsNullOrWhiteSpace(text) && (format ?? DetectFormat(text)) is HostFileFormat.Ansible or HostFileFormat.Json
+                && (ParseTree(text, format) is not { } root || JsonHostReader.FindHostList(root) is null);
+        }
+        catch (HostFileException)
+        {
+            return true;
+        }
+    }
+
+    /// <summary>Parses JSON or YAML. Returns null for any other text.</summary>
+    internal static RawNode? ParseTree(string text, HostFileFormat? format) =>
+        format == HostFileFormat.Json || IsJson(text) ? InventoryDialect.ReadJson(text) : IsYaml(text) ? InventoryDialect.ReadYaml(text) : null;
+
     private static void ReadHosts(string text, HostFileFormat format, HostFileBuilder builder)
     {
         switch (format)
@@ -38,8 +59,13 @@ public static partial class HostFileReader
                 return;
         }
 
-        var isJson = format == HostFileFormat.Json || IsJson(text);
-        var root = isJson ? InventoryDialect.ReadJson(text) : IsYaml(text) ? InventoryDialect.ReadYaml(text) : null;
+        var root = ParseTree(text, format);
+        if ((root as RawMap)?[ResolvedHostFile.RootKey] is RawMap resolved)
+        {
+            ResolvedHostFile.Read(resolved, builder);
+            return;
+        }
+
         if (root is not null && JsonHostReader.FindHostList(root) is { } list)
         {
             JsonHostReader.Read(list, builder);
@@ -47,9 +73,8 @@ public static partial class HostFileReader
         }
 
         var groups = new AnsibleInventoryBuilder(builder);
-        if (root is null) AnsibleIniParser.Parse(text, groups);
-        else AnsibleTreeInventoryReader.Read(root, groups, builder);
-        groups.ResolveAndAddHosts();
+        AnsibleInventoryReader.AddSource(text, root, groups);
+        groups.ResolveAndAddHosts(new([]));
     }
 
     private static HostFileFormat DetectFormat(string text)

@@ -30,6 +30,9 @@ public sealed record HostImportOptions(string Source)
 
     /// <summary>Whether one import may mark more than half of the source's hosts as missing.</summary>
     public bool AllowMissing { get; init; }
+
+    /// <summary>Whether the import succeeds if it skips every host, as it must when a commit's runbooks depend on it.</summary>
+    public bool CanSkipAllHosts { get; init; }
 }
 
 /// <summary>A host that an import modifies.</summary>

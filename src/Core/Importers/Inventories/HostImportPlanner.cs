@@ -33,8 +33,10 @@ public sealed class HostImportPlanner
 
     private HostImportPlan BuildPlan(HostFile file, DateTimeOffset now)
     {
+        if (file.Hosts.IsEmpty && !_options.CanSkipAllHosts)
+            return new() { Problems = ["The file has no hosts that can be imported.", .. file.SkipMessages.Take(MaxProblems)] };
         foreach (var listed in file.Hosts) PlanHostChange(listed);
-        var names = file.Hosts.Select(h => h.Name).ToHashSet(StringComparer.Ordinal);
+        var names = file.Hosts.Select(h => h.Name).Concat(file.SkippedHosts.SelectMany(ListRoute)).ToHashSet(StringComparer.Ordinal);
         var sourceHosts = _before.Values.Where(h => h.Source == _options.Source && h.MissingSince is null).ToList();
         var missing = sourceHosts.Where(h => !names.Contains(h.Name)).Select(h => h with { MissingSince = now }).ToList();
         foreach (var host in missing) _after[host.Name] = host;
@@ -50,6 +52,17 @@ public sealed class HostImportPlanner
             Missing = [.. missing.OrderBy(h => h.Name, NaturalStringComparer.Instance)],
             UnchangedCount = _unchangedCount,
         };
+    }
+
+    /// <summary>A skipped host keeps working only if its jump hosts stay too.</summary>
+    private IEnumerable<string> ListRoute(string name)
+    {
+        var host = _before.GetValueOrDefault(name);
+        for (var length = 0; host is not null && length <= JumpHostValidator.MaxChainLength; length++)
+        {
+            yield return host.Name;
+            host = _before.GetValueOrDefault(host.JumpHost ?? "");
+        }
     }
 
     private void PlanHostChange(ListedHost listed)
@@ -110,6 +123,8 @@ public sealed class HostImportPlanner
             Certificate = listed.Certificate ?? existing?.Certificate ?? false,
             LoginFrom = listed.Certificate == false ? null : listed.LoginFrom ?? existing?.LoginFrom,
             KeyExchange = keyExchange == SshKeyExchange.Default ? null : keyExchange,
+            LoginProfile = listed.LoginProfile ?? existing?.LoginProfile ?? false,
+            NetworkSegment = listed.NetworkSegment ?? existing?.NetworkSegment,
             BecomeMethod = listed.BecomeMethod ?? existing?.BecomeMethod ?? BecomeMethod.Sudo,
             BecomeCredential = listed.BecomeCredential ?? existing?.BecomeCredential,
             HostKeys = !listed.HostKeys.IsDefaultOrEmpty ? listed.HostKeys : existing?.HostKeys ?? [],

@@ -18,12 +18,27 @@ internal static class InventoryDialect
             OnDuplicateKey = field => throw new TreeReadException(TreeReadError.DuplicateKey, field.Mark, field.Name),
         };
 
-    /// <exception cref="HostFileException">The document is empty, is invalid or exceeds a limit.</exception>
-    public static RawNode ReadYaml(string text)
+    /// <summary>Reads a file of variables as Ansible does: as JSON if that is valid, and otherwise as YAML.</summary>
+    /// <exception cref="HostFileException">The document is invalid or exceeds a limit.</exception>
+    public static RawNode? ReadJsonOrYaml(string text)
     {
         try
         {
-            return YamlTreeReader.Parse(text, YamlOptions) ?? throw new HostFileException(0, "The file lists no hosts.");
+            return JsonTreeReader.Parse(text, JsonOptions);
+        }
+        catch (TreeReadException)
+        {
+            return ReadYaml(text);
+        }
+    }
+
+    /// <summary>Returns null if the text has no document.</summary>
+    /// <exception cref="HostFileException">The document is invalid or exceeds a limit.</exception>
+    public static RawNode? ReadYaml(string text)
+    {
+        try
+        {
+            return YamlTreeReader.Parse(text, YamlOptions);
         }
         catch (TreeReadException error)
         {
@@ -65,7 +80,8 @@ internal static class InventoryDialect
 
     private static RawNode ResolveScalar(RawScalar scalar) => scalar switch
     {
-        // A tagged value, such as a !vault secret, must not become a label. Inventory readers skip lists.
+        { Tag: "!unsafe" or "tag:yaml.org,2002:str" or "tag:yaml.org,2002:int" } => scalar,
+        // Another tagged value, such as a !vault secret, must not become a label. Inventory readers skip lists.
         { Tag.Length: > 0 } => new RawList(scalar.Mark, []),
         { IsPlain: false } => scalar,
         // A colon before a non-breaking space is not a separator, so the key and its value were parsed as one scalar.

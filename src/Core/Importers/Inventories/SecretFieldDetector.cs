@@ -16,7 +16,11 @@ public static class SecretFieldDetector
     public static bool IsLikelySecret(string name, string value) =>
         SecretKeywords.Any(w => name.Contains(w, StringComparison.OrdinalIgnoreCase) && !(w == "private" && IsNetworkFieldName(name)))
         || value.StartsWith("$ANSIBLE_VAULT", StringComparison.Ordinal)
-        || value.StartsWith("-----BEGIN", StringComparison.Ordinal);
+        || value.StartsWith("-----BEGIN", StringComparison.Ordinal)
+        || HasUrlPassword(value);
+
+    private static bool HasUrlPassword(string value) =>
+        value.Split("://", 2) is [_, var rest] && rest.Split('/')[0].Split('@') is [var login, _, ..] && login.Contains(':', StringComparison.Ordinal);
 
     private static bool IsNetworkFieldName(string name)
     {

@@ -11,7 +11,7 @@ internal sealed class SshConfigHostReader
     private readonly SshConfigDocument _blocks;
     private readonly HostFileBuilder _builder;
 
-    private SshConfigHostReader(string text, HostFileBuilder builder) => (_builder, _blocks) = (builder, SshConfigDocument.Parse(text, builder));
+    private SshConfigHostReader(string text, HostFileBuilder builder) => (_builder, _blocks) = (builder, SshConfigDocument.Parse(text));
 
     public static void Read(string text, HostFileBuilder builder) => new SshConfigHostReader(text, builder).ReadHosts();
 
@@ -23,7 +23,14 @@ internal sealed class SshConfigHostReader
         foreach (var (name, line) in _blocks.HostNames)
         {
             var options = _blocks.GetHostOptions(name);
-            var address = ResolveAddress(name, options);
+            var address = SshConfigDocument.ResolveAddress(name, options);
+            var jumpChain = BuildJumpChain(name, options, 0);
+            if (FindUnknownSetting(options, jumpChain) is { } reason)
+            {
+                _builder.SkipHost(name, reason);
+                continue;
+            }
+
             var (port, user) = (options.GetValueOrDefault("port"), options.GetValueOrDefault("user"));
             var machine = (address, port ?? "22", user, options.GetValueOrDefault(SshConfigDocument.ProxyKey));
             // Record another name for the same destination as an alias. As a separate host, it would make selectors match the machine
@@ -35,14 +42,13 @@ internal sealed class SshConfigHostReader
                 continue;
             }
 
-            var jumpChain = BuildJumpChain(name, options, 0);
             hosts.Add(new ListedHost(name, line)
             {
                 Address = address == name ? null : address,
                 Port = _builder.ParsePort(port, line),
                 User = user,
-                JumpHost = jumpChain is null ? null : "",
-                JumpChain = jumpChain ?? default,
+                JumpHost = "",
+                JumpChain = jumpChain!.Value,
             });
         }
 
@@ -50,11 +56,14 @@ internal sealed class SshConfigHostReader
             _builder.AddHost(aliasesByHost.TryGetValue(host.Name, out var names) ? host with { Labels = BuildAliasLabels(names) } : host);
     }
 
+    private string? FindUnknownSetting(Dictionary<string, string> options, ImmutableArray<ListedHost>? jumpChain) =>
+        options.GetValueOrDefault(SshConfigDocument.UnknownKey) ?? (jumpChain is not { } hops
+            ? SshJumpHop.UnsupportedProxyReason
+            : hops.Select(hop => _blocks.GetHostOptions(hop.Name).GetValueOrDefault(SshConfigDocument.UnknownKey)).OfType<string>()
+                .Select(reason => $"for the jump host, {reason}").FirstOrDefault());
+
     private ImmutableSortedDictionary<string, string> BuildAliasLabels(List<string> names) =>
         _builder.BuildLabels([new(LabelSelectorTerm.AliasKey, _builder.JoinLabelValues(LabelSelectorTerm.AliasKey, names))]);
-
-    private static string ResolveAddress(string name, Dictionary<string, string> options) => options.TryGetValue("hostname", out var address)
-        ? address.Replace("%h", name, StringComparison.Ordinal).Replace("%%", "%", StringComparison.Ordinal) : name;
 
     /// <summary>
     /// Returns a host's jump chain, with each hop resolved against the same configuration. Returns null if the proxy option cannot be
@@ -66,12 +75,9 @@ internal sealed class SshConfigHostReader
         if (proxy is null) return [];
         var isJump = proxy.StartsWith("jump ", StringComparison.Ordinal);
         var hops = (isJump ? SshJumpHop.ParseList(proxy[5..]) : SshJumpHop.FromProxyCommand(proxy[8..]))
-            ?.Select(hop => hop.ExpandTokens(name, ResolveAddress(name, options), options.GetValueOrDefault("user"))).ToList();
-        if (hops is null || hops.Contains(null) || depth > JumpHostValidator.MaxChainLength)
-        {
-            _builder.WarnUnsupportedProxy(name, isJump ? "ProxyJump" : "ProxyCommand");
-            return null;
-        }
+            ?.Select(hop => hop.ExpandTokens(name, SshConfigDocument.ResolveAddress(name, options), options.GetValueOrDefault("user")))
+            .ToList();
+        if (hops is null || hops.Contains(null) || depth > JumpHostValidator.MaxChainLength) return null;
 
         var jumpChain = ImmutableArray.CreateBuilder<ListedHost>();
         foreach (var hop in hops.OfType<SshJumpHop>())
@@ -79,8 +85,9 @@ internal sealed class SshConfigHostReader
             // ssh rejects a chain through the host itself, so the setting must be meant for other hosts.
             if (hop.Host == name) return [];
             var hopOptions = _blocks.GetHostOptions(hop.Host);
-            if (jumpChain.Count == 0 && BuildJumpChain(hop.Host, hopOptions, depth + 1) is { } earlierHops) jumpChain.AddRange(earlierHops);
-            var address = ResolveAddress(hop.Host, hopOptions);
+            if ((jumpChain.Count == 0 ? BuildJumpChain(hop.Host, hopOptions, depth + 1) : []) is not { } earlierHops) return null;
+            jumpChain.AddRange(earlierHops);
+            var address = SshConfigDocument.ResolveAddress(hop.Host, hopOptions);
             jumpChain.Add(new ListedHost(hop.Host, 0)
             {
                 Address = address == hop.Host ? null : address,

@@ -11,6 +11,9 @@ public sealed record SshLoginFiles(string? IdentityFile, string[] KnownHostsFile
 /// <param name="text">A configuration that has been imported without problems.</param>
 public sealed class SshConfigLogins(string text)
 {
+    /// <summary>The comments around the text of an included file, which replaces its <c>Include</c> line.</summary>
+    public const string IncludeStart = "# cavra: included file", IncludeEnd = "# cavra: end of included file";
+
     private readonly SshConfigDocument _document = Parse(text);
 
     /// <summary>Splits a line into its keyword in lowercase and its arguments. A malformed line has no arguments.</summary>
@@ -35,7 +38,7 @@ public sealed class SshConfigLogins(string text)
     {
         try
         {
-            return SshConfigDocument.Parse(text, new HostFileBuilder(EnvironmentAliasMap.Default));
+            return SshConfigDocument.Parse(text);
         }
         catch (HostFileException)
         {

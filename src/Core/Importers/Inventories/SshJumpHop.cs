@@ -5,7 +5,27 @@ namespace Cavra.Actors.Importers.Inventories;
 /// <summary>A jump host in ssh syntax: <c>[ssh://][user@]host[:port]</c>.</summary>
 internal sealed record SshJumpHop(string Host, string? User, int? Port)
 {
+    public const string UnsupportedProxyReason = "Cavra cannot turn the ProxyCommand or ProxyJump into a jump host. Add the host manually";
+
     private static readonly SearchValues<char> OptionsWithValue = SearchValues.Create("BbcDEeFIiJLlmOopQRSWw");
+
+    /// <summary>Returns an option in ssh arguments that can choose another address, port or user, or null.</summary>
+    public static string? FindDestinationOption(string arguments)
+    {
+        var words = HostFileLineTokenizer.Tokenize(arguments) ?? [];
+        for (var i = 0; i < words.Count; i++)
+        {
+            var index = words[i].StartsWith('-') ? words[i].AsSpan().IndexOfAny(OptionsWithValue) : -1;
+            if (index < 0) continue;
+            var letter = words[i][index];
+            var value = index < words[i].Length - 1 ? words[i][(index + 1)..] : words.ElementAtOrDefault(++i) ?? "";
+            if (letter is 'l' or 'p' || (letter == 'F' && value is not ("/dev/null" or "none"))) return $"-{letter}";
+            var key = value.TrimStart().Split('=', ' ', '\t')[0];
+            if (letter == 'o' && key.ToLowerInvariant() is "hostname" or "port" or "user" or "canonicaldomains") return $"-o {key}";
+        }
+
+        return null;
+    }
 
     /// <summary>
     /// Parses a comma-separated list of jump hosts in connection order. Returns an empty array for <c>none</c>, or null if any entry is

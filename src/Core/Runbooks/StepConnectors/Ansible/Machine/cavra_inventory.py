@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible import constants, context
 from ansible.errors import AnsibleError
-from ansible.inventory.helpers import get_group_vars
+from ansible.inventory.helpers import get_group_vars, sort_groups
 from ansible.inventory.host import Host
 from ansible.inventory.manager import IGNORED, InventoryManager
 from ansible.utils.display import Display
@@ -130,7 +130,10 @@ def merge_inventories(manager: Any, generated_source: str, sources: list[str]) -
     everything._hosts = None
     everything.clear_hosts_cache()
     for name in listed_hosts & set(generated.hosts):
-        remove_imported_labels(manager.hosts[name], own.hosts[name], generated.hosts[name])
+        host, own_host = manager.hosts[name], own.hosts[name]
+        remove_imported_labels(host, own_host, generated.hosts[name], get_inline_variables(own_host))
+        if name in waves.step_hosts:
+            remove_imported_labels(host, own_host, generated.hosts[name], read_file_variables(manager, sources, own_host))
     register_other_hosts([own.hosts[name] for name in listed_hosts - set(generated.hosts)], generated)
     waves.declared_hosts |= set(manager.hosts)
     waves.declared_groups = set(manager.groups)
@@ -163,14 +166,20 @@ def is_controller(host: Any) -> bool:
     return host.name in constants.LOCALHOST or connection.rpartition(".")[2] == "local"
 
 
-def remove_imported_labels(host: Any, own_host: Any, generated_host: Any) -> None:
+def read_file_variables(manager: Any, sources: list[str], host: Any) -> dict[str, Any]:
+    """Returns the unencrypted single values in a host's group_vars and host_vars."""
+    variables = vars_plugins.get_vars_from_inventory_sources(manager._loader, sources, [*sort_groups(host.get_groups()), host], "task")
+    return {name: value for name, value in variables.items() if isinstance(value, (str, int, float))}
+
+
+def remove_imported_labels(host: Any, own_host: Any, generated_host: Any, variables: dict[str, Any]) -> None:
     """`cavra host import` copies inventory variables to labels. As host variables, those copies would override group_vars."""
-    for name, value in get_inline_variables(own_host).items():
+    for name, value in variables.items():
         is_label = name in generated_host.vars and not name.startswith(("ansible_", "inventory_"))
         if is_label and str(generated_host.vars[name]).lower() == str(value).lower():
-            del host.vars[name]
+            host.vars.pop(name, None)
             if name in own_host.vars:
-                host.vars[name] = value
+                host.vars[name] = own_host.vars[name]
 
 
 def register_other_hosts(hosts: list[Any], generated: Any) -> None:
