@@ -3,6 +3,7 @@ using Cavra.Actors.Client;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -29,13 +30,15 @@ internal sealed class RunbookUpgradeChecker(
             return [.. loaded.Problems.Select(p => new UpgradeFinding("invalid", $"{p.Path}: {p.Message} Correct the runbook and save it again."))];
         var runs = await client.Executions.GetAsync(new() { Limit = 1, State = "completed", RunbookId = id }, cancellationToken);
         var lastRun = runs.Items is [var last, ..] ? last : SessionView.Empty;
+        var omitted = await OmittedInputChecker.CreateAsync(client, planner, runbook, stored, cancellationToken);
         var found = new List<(UpgradeFinding Finding, string Profile)>();
         foreach (var profile in Enum.GetValues<EnvironmentProfile>())
         {
             var environment = EnvironmentProfileCatalog.GetRules(profile).Environment;
             if (!runbook.Environments.Contains(environment)) continue;
             var host = planner.Inventory.Get<InventoryHost>().Values.FirstOrDefault(candidate => candidate.Environment == environment)?.Name;
-            var inputs = SampleInputBuilder.Build(runbook, PlannerInputConverter.ReadInputs(lastRun.Inputs), host);
+            var inputs = SampleInputBuilder.Build(
+                runbook, PlannerInputConverter.ReadInputs(lastRun.Inputs), host, omitted.NeededInputs.ConvertAll(input => input.Name));
             var findings = await CheckProfileAsync(runbook, stored, profile, inputs, cancellationToken);
             found.AddRange(findings.Distinct().Select(finding => (finding, profile.ToWireName())));
         }
@@ -43,6 +46,7 @@ internal sealed class RunbookUpgradeChecker(
         var sameRun = lastRun.RunbookDigest == stored.Digest ? lastRun : SessionView.Empty;
         return
         [
+            .. omitted.Check(schedules[id], isUpgraded),
             .. isUpgraded ? FolderScriptChecker.ToFindings(stored.ScriptWarnings) : await scripts.CheckAsync(runbook, sameRun, cancellationToken),
             .. await new InheritedRequirementFinder(client, planner.Policy).FindAsync(runbook, (int)stored.Version, cancellationToken),
             .. found.GroupBy(f => f.Finding, f => f.Profile).Select(g => g.Key with { Detail = $"[{string.Join(", ", g)}] {g.Key.Detail}" }),

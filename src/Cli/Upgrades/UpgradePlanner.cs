@@ -76,7 +76,8 @@ internal sealed record UpgradePlanner
     /// <param name="profile">The environment profile's name, or an empty string for the runbook's default.</param>
     internal CompileRequest CreateRequest(Runbook runbook, string profile, ImmutableSortedDictionary<string, string> inputs) => new()
     {
-        Runbook = runbook,
+        // OmittedInputChecker reports omitted inputs, which would otherwise hide every other difference.
+        Runbook = runbook with { OptionalInputs = [.. runbook.GetAllInputDeclarations().Select(input => input.Name)] },
         Version = 1,
         RunbookDigest = "",
         Profile = PlannerInputConverter.ParseName<EnvironmentProfile>(profile)

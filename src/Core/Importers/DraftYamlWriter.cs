@@ -84,6 +84,7 @@ internal sealed class DraftYamlWriter
         WriteField("  - ", "name", input.Name);
         if (input.Type is { } type) WriteField("    ", "type", type);
         if (input.IsRequired) _text.Append("    required: true\n");
+        else if (input is { Default: null, DefaultItems.Count: 0 }) _text.Append("    required: false\n");
         if (input is { Type: "boolean", Default: { } flag }) _text.Append("    default: ").Append(flag).Append('\n');
         else if (input.Default is { } value) _text.Append("    default: ").Append(FormatExactValue(value, "      ")).Append('\n');
         if (input.DefaultItems.Count > 0)

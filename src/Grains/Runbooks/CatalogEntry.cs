@@ -16,7 +16,7 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
     {
         var loaded = RunbookLoader.LoadStored(document.CanonicalJson);
         problems = string.Join("; ", loaded.Problems.Select(p => p.Message));
-        return loaded.Runbook is { } runbook ? new(document, runbook) : null;
+        return loaded.Runbook is { } runbook ? new(document, RunbookLoader.AddOptionalInputs(runbook, document)) : null;
     }
 
     /// <summary>Creates an entry for a runbook that is not stored, such as a draft or an ad hoc command.</summary>

@@ -31,6 +31,8 @@ internal static class DraftRunbookLoader
     internal static Runbook AddPlaceholders(Runbook runbook) => runbook with
     {
         Inputs = [.. runbook.Inputs.Select(WithPlaceholderDefault)],
+        // A file has no placeholder.
+        OptionalInputs = [.. runbook.Inputs.Select(input => input.Name)],
         Arguments = [.. RelaxPlaceholderArguments(runbook)],
     };
 

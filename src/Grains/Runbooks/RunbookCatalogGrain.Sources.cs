@@ -95,7 +95,7 @@ internal sealed partial class RunbookCatalogGrain
         if (commitFile.IsNamedByFile && NamingFileRules.CheckSyncedFile(command.Source, file.Path, digest, current) is { } collision)
             return [CreateFileProblem(collision)];
         var isUnchanged = current?.Digest == digest && current.Origin is { } own && own.Source == command.Source && own.Path == file.Path;
-        if (isUnchanged && IsSignatureCurrent(current!, command)) return [];
+        if (isUnchanged && HasSameOptionalInputs(runbook) && IsSignatureCurrent(current!, command)) return [];
         pending.AddVersion(new(
             new(
                 runbook.RunbookId, (current?.Version ?? 0) + 1, digest, file.Text, file.ContentType, CanonicalRunbookSerializer.ToJson(runbook), now,

@@ -106,7 +106,8 @@ internal sealed partial class RunbookCatalogGrain(
                 : $"The runbook has changed: the latest version is {current.Version} (digest {current.Digest}). Reload it and try again."));
         var digest = CanonicalRunbookSerializer.ComputeDigest(runbook);
         var takesOver = command.ShouldReplace && command.NamingFile != current?.NamingFile;
-        if (current?.Digest == digest && !takesOver) return CreateStoredReply(current, isNew: false, isUnchanged: true);
+        if (current?.Digest == digest && !takesOver && HasSameOptionalInputs(runbook))
+            return CreateStoredReply(current, isNew: false, isUnchanged: true);
         if ((RefuseIfSynced(current) ?? NamingFileRules.CheckUpload(command, current)) is { } conflict) return CreateRefusedReply([], conflict);
         if (loaded.RequiredFormat.Level > format.Level)
             return CreateRefusedReply([], CatalogEntry.CreateFormatTooNewRefusal(loaded.RequiredFormat, format.Level));
@@ -116,6 +117,10 @@ internal sealed partial class RunbookCatalogGrain(
         if (GrantCoverage.RefuseEdit([.. endedGrants.Select(granted => granted.Name)]) is { } warning) return CreateRefusedReply([], warning);
         return await StoreNewVersionAsync(command, runbook, digest, current);
     }
+
+    /// <summary>The digest does not cover <see cref="Runbook.OptionalInputs"/>.</summary>
+    private bool HasSameOptionalInputs(Runbook runbook) =>
+        !_latest.TryGetValue(runbook.RunbookId, out var latest) || latest.Runbook.OptionalInputs.SetEquals(runbook.OptionalInputs);
 
     private async Task<PutRunbookReply> StoreNewVersionAsync(PutRunbook command, Runbook runbook, string digest, RunbookDocument? current)
     {

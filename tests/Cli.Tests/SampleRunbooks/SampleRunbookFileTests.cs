@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -77,7 +78,11 @@ public sealed class SampleRunbookFileTests
 
     private static CompiledPlan CompileSample(string name, EnvironmentProfile profile) => PlanCompiler.Compile(new CompileRequest
     {
-        Runbook = LoadSample(name).Runbook!,
+        // A file cannot have a default.
+        Runbook = LoadSample(name).Runbook! with
+        {
+            OptionalInputs = [.. LoadSample(name).Runbook!.Inputs.Where(input => input.Type == InputType.File).Select(input => input.Name)],
+        },
         Version = 1,
         RunbookDigest = "d",
         Profile = profile,

@@ -231,6 +231,22 @@ public sealed class UpgradeCheckCommandTests
         (await CheckAsync(cli)).ShouldBe(expected, cli.Out);
     }
 
+    [Theory]
+    [InlineData("", "{}", "input_needed schedule_lacks_input")]
+    [InlineData("", """{"suffix":"a"}""", "input_needed")]
+    [InlineData(", required: false", "{}", "")]
+    public async Task Check_ChangeUsesInputWithoutDefault_ListsTheRunbookAndItsSchedules(string declaration, string scheduled, string expected)
+    {
+        const string Step = "command: [touch, '/srv/a{{inputs.suffix}}'], rollback: {command: ['true']}";
+        var inputs = $"inputs: [{{name: suffix{declaration}}}]";
+        var stored = $$"""{"source":"{{inputs}}\nsteps: [{{{Step}}}]",{{Store(Step, inputs)[1..]}}""";
+        await using var api = await StartAsync(
+            stored, FormatPreview("1 of approver"), schedules: $$"""{"items":[{"name":"nightly","runbook_id":"rb-a","inputs":{{scheduled}} }]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe(expected, cli.Out);
+    }
+
     private static async Task<string> CheckAsync(CliTestHarness cli)
     {
         (await cli.RunAsync("upgrade", "check", "-o", "json")).ShouldBe(0, cli.Error);

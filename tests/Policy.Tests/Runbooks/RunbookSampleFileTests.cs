@@ -41,7 +41,8 @@ public sealed class RunbookSampleFileTests
         {
             var compiled = PlanCompiler.Compile(new CompileRequest
             {
-                Runbook = runbook,
+                // A file cannot have a default.
+                Runbook = runbook with { OptionalInputs = [.. runbook.Inputs.Where(i => i.Type == InputType.File).Select(i => i.Name)] },
                 Version = 1,
                 RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
                 Profile = profile.Profile,

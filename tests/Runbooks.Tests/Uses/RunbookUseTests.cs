@@ -183,7 +183,7 @@ public sealed class RunbookUseTests
             title: T
             inputs: [{name: file, type: file, required: true}, {name: more, type: list}]
             steps: [{name: A, use: rb-send, with: {conf: "{{inputs.file}}", names: [first, "{{inputs.more}}"]}}]
-            """);
+            """) with { OptionalInputs = ["use1_extra"] };
         var digest = new string('a', 64);
         var request = CreateRequest(runbook, inputs: [("file", $$"""{"name":"a.conf","sha256":"{{digest}}"}"""), ("more", """["b c","{{inputs.file}}"]""")]) with
         {

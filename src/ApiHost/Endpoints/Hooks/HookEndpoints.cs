@@ -170,6 +170,8 @@ internal sealed class HookEndpoints(
             await _sealer.ValidateAsync(hook with { Tenant = actor.Tenant }, body.Fail);
         if (!body.HasErrors)
             hook = await HookRuleProfileValidator.CompleteRulesAsync(grains, AuthenticatedCaller.GetActorWithIpAddress(context), hook, body);
+        if (!body.HasErrors)
+            await HookRuleInputValidator.ValidateAsync(grains, AuthenticatedCaller.GetActorWithIpAddress(context), hook, body);
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
         hook = await _sealer.SealAsync(hook with { Tenant = actor.Tenant });
         var id = hooks.GetItems(actor.Tenant).GetValueOrDefault(hook.Name)?.Hook.HookId ?? "";

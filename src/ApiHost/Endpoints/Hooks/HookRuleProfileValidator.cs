@@ -34,8 +34,9 @@ internal static class HookRuleProfileValidator
             };
             var reply = await catalog.PlanSessionAsync(request);
             if (reply.Problems.FirstOrDefault(p => p.Code == ApiError.EnvironmentProfileNotDerivable) is not { } problem) continue;
+            var inputs = await HookRuleInputValidator.SampleOmittableInputsAsync(catalog, rule);
             var inferred = await catalog.PlanSessionAsync(
-                request with { InferAmong = PlanRequestReader.AllEnvironments, KeepsCriticalDefault = false });
+                request with { InferAmong = PlanRequestReader.AllEnvironments, KeepsCriticalDefault = false, InputsJson = inputs });
             if (inferred.Plan is { } plan)
                 hook = hook with { Rules = hook.Rules.SetItem(index, rule with { EnvironmentProfile = plan.EnvironmentProfile.ToWireName() }) };
             else

@@ -28,7 +28,7 @@ export function Inputs({ inputs, given, onChange, files = {} }: Props) {
       <div key={input.name} className="field">
         <label htmlFor={id}>
           {input.title ?? input.name}
-          {!input.required && ' (optional)'}
+          {!input.required && input.default !== undefined && ' (optional)'}
         </label>
         <Control id={id} input={input} value={value} wrong={wrong} onChange={(text) => onChange({ ...given, [input.name]: text })} />
         {file && (

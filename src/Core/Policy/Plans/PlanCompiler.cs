@@ -11,6 +11,7 @@ using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
@@ -64,7 +65,10 @@ public sealed class PlanCompiler
         var waves = ExpandSteps();
         var planner = PlanSteps();
         var decider = AskPolicy(planner);
+        var earlierProblems = _problems.ToList();
         Validate(planner.Binder, waves, decider);
+        if (FindOmittedInputs() is { } omitted)
+            return new CompiledPlan(null, [.. earlierProblems, omitted]);
         _problems.AddRange(LoopPlanner.Apply(_request, _steps));
         var (gatePlanner, gates) = PlanGates();
         var inspections = PlanInspections(gates);
@@ -137,6 +141,11 @@ public sealed class PlanCompiler
                 "A step's approval requirements are too complex to combine into one approval rule. "
                     + "Name fewer approver groups in the step, or in the policy requirements that match it."));
     }
+
+    /// <summary>Without its target, a read cannot be told from a change.</summary>
+    private Refusal? FindOmittedInputs() => _problems.Exists(problem => TargetErrorCodes.All.Any(code => problem.Code == code))
+        ? null
+        : OmittedInputRule.FindRefusal(_request.Runbook, _inputs, _steps.Select(entry => entry.Planned));
 
     private (GatePlanner Planner, ImmutableArray<PlannedGate> Gates) PlanGates()
     {

@@ -20,6 +20,9 @@ public sealed record InputValidationResult(
     /// <summary>The required inputs that have no value.</summary>
     public ImmutableArray<string> Missing { get; init; } = [];
 
+    /// <summary>The other inputs that have neither a value nor a default.</summary>
+    internal ImmutableArray<string> Omitted { get; init; } = [];
+
     /// <summary>The values of secret inputs and arguments, once <see cref="Values"/> has placeholders for them.</summary>
     internal IReadOnlyDictionary<string, string> Secrets { get; init; } = ImmutableDictionary<string, string>.Empty;
 
@@ -68,13 +71,13 @@ public static class InputValueValidator
         foreach (var name in jsonValues.Keys.Where(n => !declarations.Any(d => d.Name == n)))
             problems[name] = [FormatUnknownInputError(name, declarations)];
         var values = declarations.ToDictionary(d => d.Name, _ => "", StringComparer.Ordinal);
-        List<string> missing = [];
+        List<string> missing = [], omitted = [];
         foreach (var input in declarations.Where(d => !problems.ContainsKey(d.Name)))
         {
             var suppliedValue = files.FirstOrDefault(f => f.Input == input.Name)?.Path ?? texts.GetValueOrDefault(input.Name) ?? input.Default;
-            if (suppliedValue is null && input.Required)
-                missing.Add(input.Name);
-            else if (suppliedValue is not null && ValidateValue(input, suppliedValue) is { } problem)
+            if (suppliedValue is null)
+                (input.Required ? missing : omitted).Add(input.Name);
+            if (suppliedValue is not null && ValidateValue(input, suppliedValue) is { } problem)
                 problems[input.Name] = [problem];
             else if (input.Type == InputType.List)
                 ListInputExpander.AddListToValues(values, input.Name, suppliedValue ?? "[]");
@@ -86,7 +89,8 @@ public static class InputValueValidator
             problems[name] = ["is required."];
         if (!arguments.IsDefaultOrEmpty && problems.Count == 0)
             ResolveArguments(arguments, values, problems);
-        return new(values.ToFrozenDictionary(StringComparer.Ordinal), problems.ToImmutable()) { Files = files.ToImmutable(), Missing = [.. missing] };
+        var result = new InputValidationResult(values.ToFrozenDictionary(StringComparer.Ordinal), problems.ToImmutable());
+        return result with { Files = files.ToImmutable(), Missing = [.. missing], Omitted = [.. omitted] };
     }
 
     private static void ResolveArguments(

@@ -97,8 +97,11 @@ public static class RunbookLoader
         if (problems.HasProblems)
             return new RunbookLoadResult(null, problems.ToSortedList());
         var result = ReloadFromCanonicalJson(runbook, composer, rules, problems, maxBytes);
-        return !result.IsValid ? result
-            : result with { StepLines = [.. GetStepPaths(runbook).Select(p => rules.GetLineNumber(composer?.FindSourcePath(p.Place) ?? p.Path))] };
+        return result.Runbook is not { } reloaded ? result : result with
+        {
+            Runbook = reloaded with { OptionalInputs = runbook.OptionalInputs },
+            StepLines = [.. GetStepPaths(runbook).Select(p => rules.GetLineNumber(composer?.FindSourcePath(p.Place) ?? p.Path))],
+        };
     }
 
     /// <summary>Stored runbooks are not checked here, so that only a run that would reveal a value is refused.</summary>
@@ -152,6 +155,12 @@ public static class RunbookLoader
         ParseTree(document.Source, GetFormatForContentType(document.ContentType), new RunbookProblemCollector(), document.RunbookId) is RawMap map
             ? RunbookBinder.BindRunbook(map)
             : null;
+
+    /// <summary>Adds <see cref="Runbook.OptionalInputs"/> to a runbook that was loaded from a version's canonical JSON.</summary>
+    public static Runbook AddOptionalInputs(Runbook stored, RunbookDocument document) =>
+        stored.Inputs.Any(input => input is { Required: false, Default: null }) && ReadAsWritten(document) is { } written
+            ? stored with { OptionalInputs = written.OptionalInputs }
+            : stored;
 
     /// <summary>Returns whether a document is read as Markdown, by its content type or its content.</summary>
     public static bool IsMarkdown(string text, string contentType) =>

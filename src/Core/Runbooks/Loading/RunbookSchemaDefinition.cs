@@ -119,7 +119,8 @@ internal static class RunbookSchemaDefinition
         new FieldShape("name", StepFieldSchemas.CreateIdentifierShape("The input name. Steps refer to it as {{inputs.name}}."), true),
         new FieldShape("type", new ChoiceShape(
             "The input type. Default: string.", "string", "integer", "number", "boolean", "hosts", "list", "file")),
-        new FieldShape("required", new BooleanShape("Whether the input is required.")),
+        new FieldShape("required", new BooleanShape(
+            "Whether every run needs a value. Without this field or a default, only a run whose changes use the input needs one.")),
         new FieldShape("secret", new BooleanShape("Whether the value is sealed and masked. Default: true for a name such as password or api_token.")),
         new FieldShape(
             "default",

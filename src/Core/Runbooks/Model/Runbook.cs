@@ -36,6 +36,12 @@ public sealed record Runbook
     /// </summary>
     public ImmutableArray<InputDeclaration> Arguments { get; init; } = [];
 
+    /// <summary>
+    /// The inputs and arguments that have no default and say <c>required: false</c>. They are read from the source, because the stored form
+    /// never had that field, and adding it would change the digest.
+    /// </summary>
+    public ImmutableHashSet<string> OptionalInputs { get; init; } = [];
+
     /// <summary>Values that differ between environments.</summary>
     public ImmutableArray<EnvironmentValue> Values { get; init; } = [];
 

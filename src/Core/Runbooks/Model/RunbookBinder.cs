@@ -29,6 +29,7 @@ internal static class RunbookBinder
             NamesCriticalProfile = reader.GetString("profile") is not null,
             Inputs = [.. reader.GetList("inputs").OfType<RawMap>().Select(BindInput)],
             Arguments = [.. reader.GetList("arguments").OfType<RawMap>().Select(BindInput)],
+            OptionalInputs = [.. reader.GetList("inputs").OfType<RawMap>().Where(IsOptional).Select(input => input.GetText("name") ?? "")],
             Values = EnvironmentValue.ReadFromRunbook(reader),
             Uses = [.. reader.GetList("uses").OfType<RawMap>().Select(BindRunbookUse)],
             Outputs = [.. (reader.GetMap("outputs")?.Fields ?? [])
@@ -46,6 +47,9 @@ internal static class RunbookBinder
 
         return runbook;
     }
+
+    private static bool IsOptional(RawMap input) =>
+        new RawMapReader(input).HasField("required") && BindInput(input) is { Required: false, Default: null };
 
     private static ImmutableArray<TargetEnvironment> BindEnvironments(RawMapReader reader)
     {

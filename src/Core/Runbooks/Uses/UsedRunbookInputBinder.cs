@@ -34,6 +34,9 @@ internal sealed class UsedRunbookInputBinder(Runbook outer, Runbook used, string
     /// <summary>Returns an input's value if it is already known and safe to substitute into non-executable text; otherwise null.</summary>
     public string? FindConstantValue(string input) => _constants.GetValueOrDefault(input);
 
+    /// <summary>Returns the description of an argument, which is all that the stored form keeps of its origin.</summary>
+    public static string DescribeInput(string name, string runbookId) => $"{name} of {runbookId}";
+
     public void BindInputs(UseStepDeclaration use)
     {
         foreach (var given in use.Inputs.Where(g => used.Inputs.All(i => i.Name != g.Name)))
@@ -42,7 +45,7 @@ internal sealed class UsedRunbookInputBinder(Runbook outer, Runbook used, string
             report($"with.{given.Name}", $"{used.RunbookId} has no input {given.Name}." + (nearMiss is null ? "" : $" Did you mean {nearMiss}?"));
         }
 
-        foreach (var input in used.Inputs.Select(i => i with { Description = $"{i.Name} of {used.RunbookId}" }))
+        foreach (var input in used.Inputs.Select(i => i with { Description = DescribeInput(i.Name, used.RunbookId) }))
         {
             var given = use.Inputs.FirstOrDefault(g => g.Name == input.Name);
             if (given is null && input is { Required: true, Default: null })

@@ -12,10 +12,13 @@ namespace Cavra.Actors.Runbooks.Uses;
 /// <param name="usedVersions">The versions in <see cref="Runbook.Uses"/>, except those that were deleted.</param>
 public sealed class UsedStepTracer(Runbook composed, IEnumerable<RunbookDocument> usedVersions)
 {
-    private readonly Dictionary<(string, int), Runbook?> _written = usedVersions.ToDictionary(
+    private readonly Dictionary<(string Id, int Version), Runbook?> _written = usedVersions.ToDictionary(
         document => (document.RunbookId, document.Version), RunbookLoader.ReadAsWritten);
 
-    /// <summary>Marks each step with its sources. If a source is missing, every step counts as included from every used runbook.</summary>
+    /// <summary>
+    /// Marks each step with its sources, and the arguments that are optional there. If a source is missing, every step counts as included
+    /// from every used runbook.
+    /// </summary>
     /// <param name="document">The composed runbook's own version.</param>
     public Runbook MarkSteps(RunbookDocument document)
     {
@@ -24,11 +27,23 @@ public sealed class UsedStepTracer(Runbook composed, IEnumerable<RunbookDocument
         var isTraced = TryTrace(RunbookLoader.ReadAsWritten(document), [], traced) && traced.Count == stepCount;
         ImmutableArray<SourceRunbook> all = [.. composed.Uses.Select(ToSource).Distinct()];
 
-        return composed with { Prechecks = Mark(composed.Prechecks), Steps = Mark(composed.Steps), Postchecks = Mark(composed.Postchecks) };
+        return composed with
+        {
+            Prechecks = Mark(composed.Prechecks),
+            Steps = Mark(composed.Steps),
+            Postchecks = Mark(composed.Postchecks),
+            OptionalInputs = composed.OptionalInputs.Union(ListOptionalArguments()),
+        };
 
         ImmutableArray<RunbookStep> Mark(ImmutableArray<RunbookStep> steps) =>
             [.. steps.Select(step => step with { SourceRunbooks = isTraced ? traced.Dequeue() : all })];
     }
+
+    private IEnumerable<string> ListOptionalArguments() =>
+        from version in _written
+        from name in version.Value?.OptionalInputs ?? []
+        join argument in composed.Arguments on UsedRunbookInputBinder.DescribeInput(name, version.Key.Id) equals argument.Description
+        select argument.Name;
 
     private bool TryTrace(Runbook? written, ImmutableArray<SourceRunbook> chain, Queue<ImmutableArray<SourceRunbook>> traced)
     {
