@@ -1,12 +1,12 @@
 namespace Cavra.Actors.Cli;
 
-/// <summary>The CLI's exit codes. With <c>--exit-status</c>, the exit code reflects the state of the run.</summary>
+/// <summary>The CLI's exit codes. A command that watches a run exits with the run's state.</summary>
 internal static class ExitCodes
 {
-    /// <summary>The command succeeded. With <c>--exit-status</c>, the run completed.</summary>
+    /// <summary>The command succeeded, or the watched run completed.</summary>
     internal const int Ok = 0;
 
-    /// <summary>The request was rejected or the server was unreachable. With <c>--exit-status</c>, the run failed.</summary>
+    /// <summary>The request was rejected, the server was unreachable, or the watched run failed.</summary>
     internal const int Failed = 1;
 
     /// <summary>The command line is invalid, and nothing was done.</summary>

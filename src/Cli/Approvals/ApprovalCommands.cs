@@ -118,7 +118,9 @@ internal static class ApprovalCommands
         }
 
         call.Printer.PrintStatus(summary);
-        return await RunWatchCommand.WatchSessionAsync(call, vote.RunId, usesExitStatus, response.LastEventSeq);
+        var outcome = await RunWatchCommand.WatchSessionAsync(call, vote.RunId, usesExitStatus, response.LastEventSeq);
+        // An error would suggest that the vote had failed.
+        return usesExitStatus ? outcome : ExitCodes.Ok;
     }
 
     private static string FormatGrant(SessionView run, ApprovalDecision vote)

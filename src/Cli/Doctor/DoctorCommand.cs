@@ -15,7 +15,7 @@ internal static class DoctorCommand
         var command = new Command(
             "doctor",
             "Check this machine and the installation for problems\nEach problem comes with a command that fixes it. Exits with 1 if a check "
-                + "fails. Use -o wide to list every check.");
+                + "fails, or if it reaches no server. Use -o wide to list every check.");
         var guide = new Option<bool>(OutageGuide.OptionName) { Description = "Print what to do while Cavra is down. It needs no server" };
         command.Add(guide);
         var output = new OutputOptions();
@@ -33,6 +33,9 @@ internal static class DoctorCommand
             var (target, notConnected) = FindServer(context, ConnectionOptions.Read(parsed));
             var isClient = notConnected?.Status != DiagnosticStatus.Skipped && target?.IsDevelopment != true;
             var machine = await MachineChecker.RunChecksAsync(context, isClient, cancellationToken);
+            // On a packaged server or worker, these checks reach the server without a login.
+            if (notConnected is not null && !machine.Exists(check => check.Name is LocalServerChecker.ReadinessCheck or WorkerReport.ConnectionCheck))
+                notConnected = notConnected with { Status = DiagnosticStatus.Failed };
             var installation = target is null ? [notConnected!] : await InstallationChecker.RunChecksAsync(context, target, cancellationToken);
             return DoctorReportPrinter.Print(printer, machine, installation) ? ExitCodes.Ok : ExitCodes.Failed;
         });
@@ -48,7 +51,7 @@ internal static class DoctorCommand
         }
         catch (ApiUnreachableException)
         {
-            return (null, new("login", DiagnosticStatus.Skipped, $"not logged in, so the installation was not checked. Run `{login} SERVER`"));
+            return (null, new("login", DiagnosticStatus.Skipped, "not logged in, so the installation was not checked", $"{login} SERVER"));
         }
         catch (LoginRequiredException error)
         {

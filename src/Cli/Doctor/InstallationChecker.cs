@@ -44,7 +44,7 @@ internal static class InstallationChecker
         {
             var isRefused = error is LoginRequiredException || error.Details.Status is 401 or 403;
             checks.Add(new("api", DiagnosticStatus.Failed, error.Message,
-                isRefused ? $"{context.CommandName} login {server}"
+                isRefused ? $"{context.CommandName} login {ShellQuoting.Quote(server)}"
                 : target.IsDevelopment ? $"{context.CommandName} up"
                 : "sudo cavra doctor  # on the server"));
         }

@@ -12,6 +12,8 @@ namespace Cavra.Actors.Cli.Doctor;
 /// <summary>Checks the packaged server and what it depends on. It reads the settings files, so it needs no login and no running server.</summary>
 internal sealed class LocalServerChecker(ServerSettingsFiles settings, CancellationToken cancellationToken)
 {
+    internal const string ReadinessCheck = "readiness";
+
     private const string LogCommand = "sudo journalctl -u cavra-host -n 20  # shows the cause";
     private const string PostgresFolder = "/var/lib/postgresql";
     private const int MaxResponseBytes = 1 << 20;
@@ -59,7 +61,7 @@ internal sealed class LocalServerChecker(ServerSettingsFiles settings, Cancellat
 
     private async Task<(DiagnosticCheck Check, string? DatabaseState)> CheckReadinessAsync()
     {
-        const string name = "readiness";
+        const string name = ReadinessCheck;
         var address = settings.GetValue("API_ADDRESS");
         if (address is null or "0.0.0.0" or "::") address = "127.0.0.1";
         var port = ushort.TryParse(settings.GetValue("API_PORT"), CultureInfo.InvariantCulture, out var configured) ? configured : 8080;

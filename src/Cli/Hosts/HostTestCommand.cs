@@ -19,7 +19,7 @@ internal static class HostTestCommand
         return command.WithApiHandler(context, "admin", async call =>
         {
             var id = await HostLoginTester.StartTestAsync(call, call.GetValue(name));
-            var exitCode = await RunWatchCommand.WatchSessionAsync(call, id, useExitStatus: true);
+            var exitCode = await RunWatchCommand.WatchSessionAsync(call, id, stopsAtPause: true);
             if (exitCode == ExitCodes.Ok && !call.Printer.IsJson) call.Printer.PrintLine($"Connected to {call.GetValue(name)}.");
             return exitCode;
         });

@@ -15,8 +15,9 @@ internal static class RunWatchCommand
         var since = new Option<long>("--since") { Description = "Show only events after this event ID", HelpName = "EVENT" };
         var command = new Command(
             "watch",
-            "Watch a run until it finishes\n"
-                + "If you press Ctrl-C, the run continues in the background. With -o json, the command prints one event per line."
+            "Watch a run until it finishes, and exit with its outcome\n"
+                + "Without a terminal, it also stops at a pause. If you press Ctrl-C, the run continues in the background. "
+                + "With -o json, the command prints one event per line."
         )
         {
             id,
@@ -34,12 +35,14 @@ internal static class RunWatchCommand
                 + "the run finishes or pauses, even without --watch. `run show` does not wait. " + ExitCodes.HelpText,
         };
 
-    internal static async Task<int> WatchSessionAsync(ApiCommandContext call, long sessionId, bool useExitStatus, long since = 0)
+    /// <summary>Returns the exit code for the run's state.</summary>
+    /// <param name="stopsAtPause">Whether to stop at a pause even at a terminal, where a person can continue the run.</param>
+    internal static async Task<int> WatchSessionAsync(ApiCommandContext call, long sessionId, bool stopsAtPause, long since = 0)
     {
         var session = await BriefResponseReader.GetRunAsync(call, sessionId);
         var watched = new WatchedSession(session, since);
         await using var view = SessionWatchView.Create(call, watched);
-        var watcher = new SessionEventWatcher(call, watched, view, stopWhenPaused: useExitStatus);
+        var watcher = new SessionEventWatcher(call, watched, view, stopsAtPause || !(call.Context.IsTerminal || call.Context.IsPlainTerminal));
         try
         {
             await watcher.WatchAsync();
@@ -50,11 +53,11 @@ internal static class RunWatchCommand
             call.Printer.PrintStatus(
                 $"stopped watching; run {sessionId} is still active. Watch again: {CliExecutable.Name} run watch {sessionId}   Cancel: {CliExecutable.Name} run cancel "
                     + $"{sessionId} --reason ...");
-            return useExitStatus ? ExitCodes.StillRunning : ExitCodes.Ok;
+            return ExitCodes.StillRunning;
         }
         await view.CloseAsync();
         foreach (var warning in watched.LeaseWarnings) call.Printer.PrintStatus(warning);
         if (!call.Printer.IsJson) watched.PrintSummary(call.Printer.PrintLine);
-        return useExitStatus ? ExitCodes.FromSessionState(watched.State) : ExitCodes.Ok;
+        return ExitCodes.FromSessionState(watched.State);
     }
 }

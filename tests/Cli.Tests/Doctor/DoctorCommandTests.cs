@@ -27,6 +27,17 @@ public sealed class DoctorCommandTests
     }
 
     [Fact]
+    public async Task Doctor_NoLoginAndNoInstance_Fails()
+    {
+        using var cli = new CliTestHarness();
+        cli.WithVariable("CAVRA_DATA", cli.Folder);
+
+        (await cli.RunAsync("doctor", "-o", "json")).ShouldBe(1, cli.Out + cli.Error);
+
+        DiagnosticCheck.ReadAll(JsonElement.Parse(cli.Out)).Single(check => check.Name == "login").Status.ShouldBe(DiagnosticStatus.Failed);
+    }
+
+    [Fact]
     public async Task Doctor_ClockSkewAndFailedNotifications_ReportsEachWithFix()
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse(Route, FormatResponse(TimeSpan.FromHours(1)))

@@ -189,7 +189,7 @@ public sealed class LoginTests
             .AddEventScript(async socket =>
             {
                 socketTokens.Add(socket.Token);
-                await socket.SendAsync(BuildEvent(1, "session.completed"));
+                await socket.SendAsync(BuildEvent(1, "session.completed", """{"to":"completed"}"""));
                 await socket.WaitForCloseAsync();
             });
         using var cli = CreateCli();

@@ -77,7 +77,7 @@ public sealed class PrivateCaLoginTests
             .AddResponse("GET /api/v1/executions/7", BuildSession("executing"))
             .AddEventScript(async socket =>
             {
-                await socket.SendAsync(BuildEvent(1, "session.completed"));
+                await socket.SendAsync(BuildEvent(1, "session.completed", """{"to":"completed"}"""));
                 await socket.WaitForCloseAsync();
             });
         using var cli = new CliTestHarness();

@@ -65,7 +65,7 @@ public sealed class LargeRunOutputTests
         });
         using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync("run", command, "7")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("run", command, "7")).ShouldBe(command == "watch" ? 1 : 0, cli.Error);
 
         cli.Out.ReplaceLineEndings(" ").ShouldMention(expected);
         cli.Out.ShouldNotContain("What would change");
@@ -98,7 +98,7 @@ public sealed class LargeRunOutputTests
             });
         using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync("run", "watch", "7")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("run", "watch", "7")).ShouldBe(1, cli.Error);
 
         cli.Out.ShouldContain("step 4950 Restart (web-495): started");
         cli.Out.ShouldContain("9999 of 10000 steps succeeded");
@@ -117,7 +117,7 @@ public sealed class LargeRunOutputTests
         });
         using var cli = new CliTestHarness(api) { IsTerminal = true };
 
-        (await cli.RunAsync("run", "watch", "7")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("run", "watch", "7")).ShouldBe(1, cli.Error);
 
         cli.Out.AsSpan().Count(": started").ShouldBe(Steps);
         cli.Out.ShouldContain($"run 7 failed, step {Steps} of 10000");

@@ -66,7 +66,7 @@ public sealed class RunWatchCommandTests
             });
         using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync("run", "watch", "7", "--exit-status")).ShouldBe(1, cli.Error);
+        (await cli.RunAsync("run", "watch", "7")).ShouldBe(1, cli.Error);
 
         lastEventIds.ShouldBe(["0", "2"]);
         cli.Out.Split('\n').Where(l => l.Contains("| ")).ShouldBe(["  1| one", "  1| two", "  1| three"]);
@@ -142,7 +142,7 @@ public sealed class RunWatchCommandTests
             });
         using var cli = new CliTestHarness(api);
 
-        (await cli.RunAsync("run", "watch", "7", "--exit-status")).ShouldBe(4, cli.Error);
+        (await cli.RunAsync("run", "watch", "7")).ShouldBe(4, cli.Error);
 
         cli.Out.Split('\n').Count(l => l.Contains("run retry  7 -r REASON  # run step 1 again")).ShouldBe(1);
     }
@@ -192,9 +192,9 @@ public sealed class RunWatchCommandTests
                 await connection.SendAsync(ApiResponseSamples.BuildEvent(5, "session.cancelled", """{"to":"cancelled","detail":"enough"}""", actor: "anna"));
                 await connection.CloseAsync(1000);
             });
-        using var cli = new CliTestHarness(api);
+        using var cli = new CliTestHarness(api) { IsPlainTerminal = true };
 
-        (await cli.RunAsync("run", "watch", "7")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("run", "watch", "7")).ShouldBe(ExitCodes.Cancelled, cli.Error);
 
         cli.Out.ShouldContain("step 1 Look: stopped; 2 hosts have not begun\n");
         cli.Out.ShouldContain("paused by olga: look first; left to do: web-2 and web-3\nto continue, run one of:\n");
@@ -220,7 +220,7 @@ public sealed class RunWatchCommandTests
             });
         using var cli = new CliTestHarness(api) { Time = time };
 
-        (await cli.RunAsync("run", "watch", "7")).ShouldBe(0, cli.Error);
+        (await cli.RunAsync("run", "watch", "7")).ShouldBe(ExitCodes.Cancelled, cli.Error);
 
         (cli.Out + cli.Error).ShouldContain(hint);
     }
