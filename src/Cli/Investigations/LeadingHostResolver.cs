@@ -19,12 +19,20 @@ internal static class LeadingHostResolver
     private static readonly string[] TargetOptions = ["--hosts", "--cluster", LeadingCloudResolver.OptionName];
 
     /// <summary>Returns null if the arguments do not start with a target.</summary>
+    /// <exception cref="CliFailureException">An option could belong to the program or to Cavra.</exception>
     internal static async Task<IReadOnlyList<string>?> RewriteAsync(CliContext context, Command root, string[] args)
     {
         if (args is not ["do" or "exec", ..]) return null;
         var command = root.Subcommands.First(command => command.Name == "do");
-        if (LeadingCloudResolver.RewriteForOption(command, args) is { } withOption) return withOption;
-        var (options, words) = DoArgumentSplitter.SplitAfterHost(command, args);
+        var rewritten = LeadingCloudResolver.RewriteForOption(command, args) ?? await RewriteTargetAsync(context, root, command, args);
+        if (rewritten is null) DoArgumentSplitter.Split(command, args, hasTarget: false).RefuseIfUnclear(context, hasTarget: false);
+        return rewritten;
+    }
+
+    private static async Task<IReadOnlyList<string>?> RewriteTargetAsync(CliContext context, Command root, Command command, string[] args)
+    {
+        var split = DoArgumentSplitter.Split(command, args, hasTarget: true);
+        var (options, words) = (split.Options, split.Words);
         if (ParseWithoutTarget(root, options, words) is not { } parsed) return await LeadingCloudResolver.RewriteAsync(context, root, command, args);
 
         var target = words[0];
@@ -35,7 +43,7 @@ internal static class LeadingHostResolver
         var hasFolder = HasOption(parsed, FolderOptions.OptionName);
         if (login is null && (hasFolder || words.Skip(1).SelectMany(word => word.Split(' ', '(')).Any(KubeCall.IsClient))
             && await FindAsync(context, parsed, async api => (await api.KubeClusters[target].GetAsync(context.CancellationToken)).Name) == target)
-            return [options[0], "--cluster", target, .. options.Skip(1), "--", .. words.Skip(1)];
+            return Rewrite("--cluster", target);
         if (login is null && await LeadingCloudResolver.RewriteAsync(context, root, command, args) is { } onCloud) return onCloud;
         if (login is null && hasFolder && args.Contains("--"))
             throw new CliFailureException($"there is no host, cluster or cloud named {target}, or you do not have access to it.", ExitCodes.Usage);
@@ -43,7 +51,13 @@ internal static class LeadingHostResolver
         if (login is null && (args.Contains("--") || words[1].StartsWith('-') || !LooksLikeHost(target))) return null;
         if (login is not null && target != name && target != $"{login}@{name}")
             throw new CliFailureException($"Cavra logs in to {name} as {login}. To run as another user, add --become USER.", ExitCodes.Usage);
-        return [options[0], "--hosts", name, .. options.Skip(1), "--", .. words.Skip(1)];
+        return Rewrite("--hosts", name);
+
+        string[] Rewrite(string option, string value)
+        {
+            split.RefuseIfUnclear(context, hasTarget: true);
+            return [options[0], option, value, .. options.Skip(1), "--", .. words.Skip(1)];
+        }
     }
 
     /// <summary>Returns null if the first word cannot be a target, or the options are invalid or already name one.</summary>

@@ -148,7 +148,8 @@ public sealed class EnvironmentInferenceCommandTests
     [InlineData("do root@web-1 uptime", null)]
     [InlineData("do -- web-1 uptime", "||web-1 uptime")]
     [InlineData("do web-1 uptime --hosts web-2", "web-2||web-1 uptime")]
-    [InlineData("do git status -r why", "|why|git status")]
+    [InlineData("do git status --reason why", "|why|git status")]
+    [InlineData("do web-1 sort -r list", "web-1||sort -r list")]
     public async Task Do_HostTypedAsForSsh_RunsTheCommandThere(string line, string? expected)
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/investigations", """{"items":[],"next_cursor":null}""")

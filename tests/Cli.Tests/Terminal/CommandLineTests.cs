@@ -72,8 +72,14 @@ public sealed class CommandLineTests
     [InlineData("do kubectl delete pod a --namespace shop", "kubectl delete pod a --namespace shop", "")]
     [InlineData("do oc get pods -n shop --context=eu --cluster c --server s", "oc get pods -n shop --context=eu --cluster c --server s", "")]
     [InlineData("exec gh pr list --json id --jq . --no-stdin", "gh pr list --json id --jq . --no-stdin", "")]
-    [InlineData("do --cluster eu --json helm list --timeout 5s --namespace a -tT-1", "helm list --namespace a", "--cluster --json --timeout -t")]
-    [InlineData("do -nt T-1 grep -n x --hosts=web-1 -- --reason", "grep -n x --reason", "-n -t --hosts")]
+    [InlineData("do --cluster eu --json helm list --namespace a --ticket=T-1", "helm list --namespace a", "--cluster --json --ticket")]
+    [InlineData("do -nt T-1 --hosts=web-1 grep -n -- --reason x", "grep -n -- --reason x", "-n -t --hosts")]
+    [InlineData("do --hosts web-1 cp -r a b dest --reason why --timeout 5s", "cp -r a b dest", "--hosts --reason --timeout")]
+    [InlineData("do --hosts web-1 sed -i s/a/b/ -rn app.conf -h", "sed -i s/a/b/ -rn app.conf -h", "--hosts")]
+    [InlineData("do --hosts web-1 curl localhost --output page.html -o x", "curl localhost --output page.html -o x", "--hosts")]
+    [InlineData("do --hosts web-1 nginx -t", "nginx -t", "--hosts")]
+    [InlineData("do --hosts web-1 base64 -- file", "base64 -- file", "--hosts")]
+    [InlineData("do web-9 -t T-1 -- uptime", "web-9 uptime", "-t")]
     [InlineData("do kubectl+get+pods --cluster eu", "kubectl get pods", "--cluster")]
     [InlineData("do /opt/my+app/run --json", "/opt/my app/run --json", "")]
     public void Parse_DoWithoutSeparator_PassesNewerOptionsToTheCommand(string line, string command, string options)
@@ -86,6 +92,24 @@ public sealed class CommandLineTests
         UsageErrorFormatter.GetErrors(result).ShouldBeEmpty();
         string.Join(' ', result.GetRequiredValue<string[]>("COMMAND")).ShouldBe(command);
         string.Join(' ', result.Tokens.Where(t => t.Type == TokenType.Option).Select(t => t.Value)).ShouldBe(options);
+    }
+
+    [Theory]
+    [InlineData("--hosts web-1 sort -r list", "--hosts web-1 -- sort -r list", "--hosts web-1 -r list -- sort")]
+    [InlineData("web-1 ./fix --timeout 5 now --ticket T-1", "web-1 --ticket T-1 -- ./fix --timeout 5 now", "web-1 --ticket T-1 --timeout 5 -- ./fix now")]
+    [InlineData("--cluster eu helm test $a --timeout=5s", "--cluster eu -- helm test '$a' --timeout=5s", "--cluster eu --timeout=5s -- helm test '$a'")]
+    [InlineData("web-1 ./fix --token hunter2 now", "web-1 -- ./fix --token TOKEN now", "web-1 --token TOKEN -- ./fix now")]
+    [InlineData("web-1 nginx --help", "web-1 -- nginx --help", "web-1 --help -- nginx")]
+    public async Task Do_OptionOfEitherOwner_IsRefusedWithBothSpellings(string line, string forCommand, string forCavra)
+    {
+        await using var api = await StandInApi.StartAsync();
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync(["do", .. line.Split(' ')])).ShouldBe(ExitCodes.Usage, cli.Out);
+
+        cli.Error.Split('\n').Where(text => text.StartsWith("    ", StringComparison.Ordinal))
+            .ShouldBe([$"    cavra do {forCommand}", $"    cavra do {forCavra}"]);
+        api.Requests.ShouldAllBe(request => request.Method == "GET");
     }
 
     [Fact]
