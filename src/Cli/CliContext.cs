@@ -22,6 +22,9 @@ internal sealed record CliContext
     /// <summary>Returns whether standard input is redirected from a pipe or a file.</summary>
     internal Func<bool> HasPipedInput { get; init; } = () => false;
 
+    /// <summary>Returns whether a running program feeds standard input, as in a pipeline, or null if that is unknown.</summary>
+    internal Func<bool?> HasInputProducer { get; init; } = () => false;
+
     /// <summary>Whether standard output is a terminal. Terminal output uses colors and live updates, and escapes control characters.</summary>
     internal bool IsTerminal { get; init; }
 
@@ -81,6 +84,7 @@ internal sealed record CliContext
         Error = Console.Error,
         In = Console.IsInputRedirected ? Console.In : new TerminalReader(Console.In),
         HasPipedInput = Investigations.PipedInputReader.IsStdinRedirected,
+        HasInputProducer = Investigations.InputProducerFinder.HasProducer,
         IsTerminal = !Console.IsOutputRedirected && SupportsEscapeSequences(),
         IsPlainTerminal = !Console.IsOutputRedirected && !SupportsEscapeSequences(),
         IsErrorTerminal = !Console.IsErrorRedirected && SupportsEscapeSequences(),

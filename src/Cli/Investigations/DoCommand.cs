@@ -10,6 +10,7 @@ using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Wire;
 
@@ -137,7 +138,10 @@ internal sealed class DoCommand
         var stdin = call.GetValue(_noStdin) || (command is not null && !StdinEmbedder.MayReadStdin(command))
             ? null
             : PipedInputReader.StartIfRedirected(call.Context, maxInputBytes);
-        var piped = stdin is null ? [] : await stdin.ReadToEndAsync(call.CancellationToken);
+        var piped = stdin is null ? [] : await stdin.ReadToEndAsync(
+            () => command is null ? InputUse.Unlikely : StandardInputAnalyzer.Analyze(command),
+            () => call.Printer.PrintStatus("waiting for standard input; to run the command without it, add --no-stdin"),
+            call.CancellationToken);
         if (!await TryAddLocalDataAsync(call, request, submitter, piped)) return ExitCodes.Ok;
         _window.Apply(call, request);
         if (piped is not [_, ..] && await HandleTerminalProgramAsync(call, request) is { } exitCode) return exitCode;

@@ -1,8 +1,10 @@
+using Cavra.Actors.CommandAnalysis;
+
 namespace Cavra.Actors.Cli.Investigations;
 
 /// <summary>
 /// Reads the standard input piped into <c>cavra do</c>. Cron jobs, CI runners and scripts often pass a pipe that is never written to, so
-/// the wait for the first byte is short. The caller watches <see cref="FirstRead"/> to detect late input.
+/// only a command that needs the input waits long for it. The caller watches <see cref="FirstRead"/> to detect late input.
 /// </summary>
 internal sealed class PipedInputReader
 {
@@ -11,8 +13,8 @@ internal sealed class PipedInputReader
 
     private const int CloseOnExec = 0x80000;
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ProducerTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan UnknownProducerTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan InputTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan StallGrace = TimeSpan.FromMilliseconds(100);
 
     private readonly CliContext _context;
@@ -44,20 +46,21 @@ internal sealed class PipedInputReader
         return flags is null || (Convert.ToInt32(flags["flags:".Length..].Trim(), 8) & CloseOnExec) == 0;
     }
 
-    /// <summary>Reads all of the input. Returns null if no data arrived in time and the pipe is still open.</summary>
-    internal async Task<byte[]?> ReadToEndAsync(CancellationToken cancellationToken)
+    /// <summary>Reads all of the input. Returns null if the pipe is open but silent, and the command can run without it.</summary>
+    /// <param name="getUse">Called only if the pipe is silent.</param>
+    /// <param name="reportWait">Called once, before a long wait.</param>
+    internal async Task<byte[]?> ReadToEndAsync(Func<InputUse> getUse, Action reportWait, CancellationToken cancellationToken)
     {
         try
         {
-            var hasArrived = await WaitForFirstReadAsync(IdleTimeout, cancellationToken)
-                || (HasPipeWriter() && await WaitForFirstReadAsync(ProducerTimeout, cancellationToken));
-            if (!hasArrived) return null;
+            if (!await WaitForFirstReadAsync(IdleTimeout, cancellationToken) && !await WaitForProducerAsync(getUse(), reportWait, cancellationToken))
+                return null;
             var length = await FirstRead;
             if (length > 0)
             {
                 var rest = _buffer.AsMemory(length);
                 length += await _stream.ReadAtLeastAsync(rest, rest.Length, throwOnEndOfStream: false, cancellationToken)
-                    .AsTask().WaitAsync(EndTimeout, _context.Time, cancellationToken);
+                    .AsTask().WaitAsync(InputTimeout, _context.Time, cancellationToken);
             }
 
             return length < _buffer.Length
@@ -66,7 +69,7 @@ internal sealed class PipedInputReader
         }
         catch (TimeoutException)
         {
-            throw StdinEmbedder.CreateNotDeliveredError($"the input did not end within {EndTimeout.TotalSeconds:0} s");
+            throw StdinEmbedder.CreateNotDeliveredError($"it did not end within {InputTimeout.TotalMinutes:0} minutes", "Save it to a file first");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -76,25 +79,22 @@ internal sealed class PipedInputReader
         }
     }
 
-    /// <summary>Returns whether a running process has this pipe as its standard output, as the left side of a shell pipeline does.</summary>
-    internal static bool HasPipeWriter()
+    private async Task<bool> WaitForProducerAsync(InputUse use, Action reportWait, CancellationToken cancellationToken)
     {
-        if (!OperatingSystem.IsLinux()) return true;
-        var pipe = ReadLink("/proc/self/fd/0");
-        return pipe?.StartsWith("pipe:", StringComparison.Ordinal) == true
-            && Directory.EnumerateDirectories("/proc").Any(process => ReadLink(process + "/fd/1") == pipe);
-    }
+        var started = _context.Time.GetTimestamp();
+        if (!ShouldWait()) return await WaitForFirstReadAsync(TimeSpan.Zero, cancellationToken);
+        reportWait();
+        while (!await WaitForFirstReadAsync(IdleTimeout, cancellationToken))
+        {
+            // A producer can write and exit between two checks.
+            if (!ShouldWait()) return await WaitForFirstReadAsync(IdleTimeout, cancellationToken);
+            if (_context.Time.GetElapsedTime(started) >= InputTimeout) throw new TimeoutException();
+        }
 
-    private static string? ReadLink(string path)
-    {
-        try
-        {
-            return new FileInfo(path).LinkTarget;
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
+        return true;
+
+        bool ShouldWait() => use == InputUse.Certain
+            || (use == InputUse.Possible && (_context.HasInputProducer() ?? _context.Time.GetElapsedTime(started) < UnknownProducerTimeout));
     }
 
     private async Task<bool> WaitForFirstReadAsync(TimeSpan timeout, CancellationToken cancellationToken)

@@ -62,6 +62,8 @@ internal sealed class CliTestHarness : IDisposable
     /// <summary>The stream piped to standard input, or null if nothing is piped.</summary>
     internal Stream? PipedInput { get; init; }
 
+    internal Func<bool?> HasInputProducer { get; init; } = () => false;
+
     internal CliContext CreateContext() => new()
     {
         Out = TextWriter.Synchronized(_out),
@@ -69,6 +71,7 @@ internal sealed class CliTestHarness : IDisposable
         In = new StringReader(Input),
         OpenInput = () => PipedInput ?? new MemoryStream(System.Text.Encoding.UTF8.GetBytes(Input)),
         HasPipedInput = () => PipedInput is not null,
+        HasInputProducer = HasInputProducer,
         IsTerminal = IsTerminal,
         IsPlainTerminal = IsPlainTerminal,
         IsErrorTerminal = IsErrorTerminal,

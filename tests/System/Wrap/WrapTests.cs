@@ -51,7 +51,16 @@ public sealed partial class WrapTests : IClassFixture<WrapFixture>, IDisposable
             ("psql -c 'select 1'", "sql DATABASE"), ("mysql shop", "sql DATABASE"), ("scp -r . web-1:x", "tar"), ("kubectl get pods", "prod-eu"),
             ("kubectl --context prod-us get pods", "prod-eu"), ("kubectl --context prod-eu port-forward svc/db 5432", "kubectl exec"),
             ("kubectl --context prod-eu edit deploy/api", "kubectl patch"), ("helm list", "--kube-context"),
+            ("ssh -F other web-1 true", "hostname 127.0.0.9"), ("scp -F port web-1:x .", "port 2"), ("ssh -F absent web-1 true", "absent"),
+            ("ssh -o 'ProxyCommand nc 127.0.0.9 22' web-1 true", "%h"), ("ssh -J stage-1 web-1 true", "through stage-1"),
+            ("ssh -S other web-1 true", "open connection"), ("HELM_DRIVER=configmap helm --kube-context prod-eu list", "HELM_DRIVER"),
+            ("HELM_KUBEASUSER=ann helm --kube-context prod-eu list", "HELM_KUBEASUSER"), ("KUBERC=rc kubectl --context prod-eu get pods", "KUBERC"),
         ];
+
+        await _program.RunPlainAsync("""
+            echo HostName 127.0.0.9 >other; echo Port 2 >port
+            echo 'defaults: [{command: get, options: [{name: namespace, default: shop}]}]' >rc
+            """);
 
         var result = await _program.RunAgentAsync(string.Join('\n', calls.Select(call => $"said=$({call.Call} 2>&1); echo $? \"${{said//$'\\n'/ }}\"")));
 
@@ -67,8 +76,9 @@ public sealed partial class WrapTests : IClassFixture<WrapFixture>, IDisposable
         _program.Variables["KUBECONFIG"] = _site.Cluster.AdminKubeconfigFile;
 
         var result = await _program.RunScriptAsync($"""
-            ssh -o BatchMode=yes -i none deploy@{_site.Hosts["web-1"].Address} hostname
-            bash -lc 'ssh stage-1 hostname'
+            echo ServerAliveInterval 5 >harmless
+            ssh -F harmless -o BatchMode=yes -i none deploy@{_site.Hosts["web-1"].Address} hostname
+            bash -lc 'ssh -F {_site.Hosts.SshConfigPath} stage-1 hostname'
             kubectl get namespace default -o name
             grep -cE 'client-|token|127\.0\.0\.1' "$KUBECONFIG"
             """);

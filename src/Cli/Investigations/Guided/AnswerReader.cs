@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Editing;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.CommandAnalysis;
 
 namespace Cavra.Actors.Cli.Investigations.Guided;
 
@@ -18,7 +19,10 @@ internal sealed class AnswerReader
     internal static async Task<AnswerReader?> OpenAsync(CliContext context)
     {
         if (context.CanPrompt) return new(context, context.In);
-        var piped = PipedInputReader.StartIfRedirected(context) is { } pipe ? await pipe.ReadToEndAsync(context.CancellationToken) : null;
+        var piped = PipedInputReader.StartIfRedirected(context) is { } pipe
+            ? await pipe.ReadToEndAsync(
+                () => InputUse.Possible, () => context.Error.WriteLine("waiting for answers on standard input"), context.CancellationToken)
+            : null;
         return piped is { Length: > 0 } ? new(context, new StringReader(Encoding.UTF8.GetString(piped))) : null;
     }
 

@@ -2,6 +2,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Wrap.State;
+using Cavra.Actors.CommandAnalysis;
 
 namespace Cavra.Actors.Cli.Wrap.Calls;
 
@@ -27,15 +28,15 @@ internal sealed record CallContext(CliContext Console, ApiCommandContext Api, Wr
             Folder.Update(ledger => ledger.Notices = [.. ledger.Notices.TakeLast(MaxQueuedNotices - 1), "cavra: " + text]);
     }
 
-    /// <summary>Reads all of standard input. If it is open but silent, returns no data and the pending read.</summary>
-    internal async Task<(byte[] Data, Task<int>? LateInput)> ReadInputAsync(int maxBytes)
+    /// <summary>Reads all of standard input. If it is open but silent, and the command can do without, returns the pending read.</summary>
+    internal async Task<(byte[] Data, Task<int>? LateInput)> ReadInputAsync(string command, int maxBytes)
     {
         if (PipedInputReader.StartIfRedirected(Console, maxBytes) is not { } reader)
             return ([], null);
-        if (await reader.ReadToEndAsync(Api.CancellationToken) is { } data)
-            return (data, null);
-        if (OperatingSystem.IsLinux() && PipedInputReader.HasPipeWriter())
-            throw StdinEmbedder.CreateNotDeliveredError("the program before it in the pipeline has written nothing yet", "Save its output to a file first");
-        return ([], reader.FirstRead);
+        var data = await reader.ReadToEndAsync(
+            () => StandardInputAnalyzer.Analyze(command),
+            () => Notify("a call is waiting for standard input; to run it without, add </dev/null"),
+            Api.CancellationToken);
+        return data is null ? ([], reader.FirstRead) : (data, null);
     }
 }

@@ -6,7 +6,7 @@ namespace Cavra.Actors.Cli.Wrap.Calls;
 
 /// <summary>Writes a run's output as the real program would, and notes whatever makes the result differ from that program's.</summary>
 /// <param name="isTransfer">Whether the run copies a file, so that its standard output is Cavra's own.</param>
-internal sealed class CallOutputView(CallContext context, long run, bool isTransfer) : SessionWatchView
+internal sealed class CallOutputView(CallContext context, long run, string ticket, bool isTransfer) : SessionWatchView
 {
     private bool _isTruncated;
     private bool _isBinary;
@@ -64,14 +64,14 @@ internal sealed class CallOutputView(CallContext context, long run, bool isTrans
                 PreviewTail = KeepEnd(PreviewTail + payload.Data, 2000);
                 break;
             case "approval.requested":
-                PrintStatus($"waiting for approval of run {run}: {context.FormatLink(run)}");
+                PrintStatus($"waiting for approval of run {run} (ticket {ticket}): {context.FormatLink(run)}");
                 break;
             case "approval.vote" when !payload.Approved:
                 Rejection = payload.Notes.Length > 0 ? $"{payload.By}: {payload.Notes}" : payload.By;
                 break;
             case "policy.decided":
                 foreach (var rule in payload.Rules.Where(rule => rule.Id == "target.locked"))
-                    PrintStatus($"run {run} is waiting: {rule.Reason}");
+                    PrintStatus($"run {run} (ticket {ticket}) is waiting: {rule.Reason}");
                 break;
             case "execution.step.failed":
                 Failure = payload;

@@ -29,7 +29,7 @@ internal sealed class CallRunner(CallContext context, WrappedCall call, CallAnce
     {
         var (session, record) = await StartOrJoinAsync();
         var run = new WatchedSession(session, 0);
-        await using var view = new CallOutputView(context, run.Id, isTransfer: call.Effect != CallEffect.Unknown);
+        await using var view = new CallOutputView(context, run.Id, call.Ticket, isTransfer: call.Effect != CallEffect.Unknown);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.Api.CancellationToken);
         var monitor = MonitorAsync(record, stop);
         try

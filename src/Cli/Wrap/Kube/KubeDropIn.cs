@@ -23,6 +23,7 @@ internal static class KubeDropIn
         var arguments = KubeArguments.Parse(program, words);
         var (cluster, defaultNamespace) = await SelectClusterAsync(context, program, arguments);
         arguments.Check();
+        KubeVariables.Check(context.Console, program);
         var request = new CommandOfHandRequest
         {
             Command = ShellQuoting.FormatCommand(arguments.Words),
@@ -35,7 +36,9 @@ internal static class KubeDropIn
             return await TranslateCopyAsync(context, request, ticket, identity);
 
         CheckFiles(context, arguments.Call);
-        var (input, lateInput) = ReadsInput(arguments.Call) ? await context.ReadInputAsync(LocalFiles.MaxUnpackedBytes) : ([], null);
+        var (input, lateInput) = ReadsInput(arguments.Call)
+            ? await context.ReadInputAsync(request.Command, LocalFiles.MaxUnpackedBytes)
+            : ([], null);
         var asFile = input.Length > 0 && KubeCommandPreparer.NeedsFile(request.Command, input);
         var preparer = new KubeCommandPreparer(context.Api);
         await preparer.TryPrepareAsync(request, new(ticket, null), asFile ? input : null);

@@ -15,6 +15,15 @@ internal sealed class CallAncestry(WrapSettings settings)
 
     internal static ProcessIdentity GetCurrent() => Read(Environment.ProcessId)?.Process ?? new(Environment.ProcessId, 0, NativeProcess.GetSession());
 
+    /// <summary>Returns the process that leads this terminal or script. Its start time is 0 if it has ended, or without <c>/proc</c>.</summary>
+    internal static ProcessIdentity GetSessionLeader()
+    {
+        var session = NativeProcess.GetSession();
+        return Read(session)?.Process ?? new(session, 0, session);
+    }
+
+    internal static bool IsShell(int process) => IsShell(ReadCommandLine(process));
+
     /// <summary>Returns whether a process that started the call has ended, so that the result may reach nobody.</summary>
     internal bool IsOrphaned() => NativeProcess.GetParent() != _parent || !ReadChain(settings.Process).SequenceEqual(_chain);
 
@@ -62,7 +71,7 @@ internal sealed class CallAncestry(WrapSettings settings)
         var hasScript = words.Skip(1).Any(word => !word.StartsWith('-'));
         if (!IsShell(words) || hasScript || Read(process) is not var (identity, parent))
             return false;
-        return identity.Session == process || !IsShell(ReadCommandLine(parent));
+        return identity.Session == process || !IsShell(parent);
     }
 
     private static bool IsShell(string[] words) => words is [var program, ..] && Path.GetFileName(program).TrimStart('-') is "bash" or "sh" or "zsh" or "dash";

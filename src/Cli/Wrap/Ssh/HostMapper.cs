@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 
@@ -11,9 +12,10 @@ internal static class HostMapper
     private const int MaxListedNames = 10;
 
     /// <param name="destination"><c>[USER@]NAME</c>, <c>[USER@]ADDRESS</c>, or either as an <c>ssh://</c> URL.</param>
-    /// <exception cref="CliFailureException">No host or several match, or the call asks for another login than the inventory's.</exception>
-    internal static async Task<InventoryHost> FindAsync(ApiCommandContext call, string destination, SshArguments arguments)
+    /// <exception cref="CliFailureException">No host or several match, or the call asks for another login or machine.</exception>
+    internal static async Task<InventoryHost> FindAsync(CallContext context, string destination, SshArguments arguments)
     {
+        var call = context.Api;
         var (user, name, port) = Split(destination);
         user = arguments.User ?? user;
         port = arguments.Port ?? port;
@@ -26,7 +28,19 @@ internal static class HostMapper
                 $"Cavra logs in to {host.Name} as {host.User}, not {user}, so nothing was sent. Leave the user out, and use sudo in the command.");
         }
 
+        var route = await SshRoute.FindAsync(context, arguments, new(name, user, port), host);
+        route.Check(context.Console, host);
+        await CheckJumpAsync(call, route.Jump, host);
         return host;
+    }
+
+    /// <summary>A caller may need a jump host that workers do not. But behind one of another network, the name means another machine.</summary>
+    private static async Task CheckJumpAsync(ApiCommandContext call, string? jump, InventoryHost host)
+    {
+        if (jump is null || await FindByNameAsync(call, Split(jump.Split(',')[^1]).Name.Split(':')[0]) is not { } last || last.Name == host.JumpHost)
+            return;
+        if (host.JumpHost.Length > 0 || last.Environment != host.Environment)
+            throw new CliFailureException($"Cavra does not reach {host.Name} through {last.Name}, so nothing was sent. Leave the jump host out.");
     }
 
     private static (string? User, string Name, string? Port) Split(string destination)

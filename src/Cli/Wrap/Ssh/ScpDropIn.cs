@@ -25,7 +25,7 @@ internal static class ScpDropIn
             _ => throw new CliFailureException($"Cavra copies up to {AdHocCommand.MaxCommandsPerSession} files to a host, or one from it, so nothing "
                 + $"was sent. Use `scp FILE... HOST:PATH` or `scp HOST:FILE PATH`, or see: {CliExecutable.Name} cp --help"),
         };
-        var host = await HostMapper.FindAsync(context.Api, remote.Destination, arguments);
+        var host = await HostMapper.FindAsync(context, remote.Destination, arguments);
         var file = new RemoteFile(host.Name, remote.Path) { Ticket = context.SelectTicket(host.Environment) };
         return remotes[0] is null ? await TranslateUploadAsync(context, paths[..^1], file) : TranslateDownload(context, file, paths[1]);
     }

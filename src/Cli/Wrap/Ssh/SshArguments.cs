@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Wrap.Ssh;
 
-/// <summary>The command line of ssh or scp. Options about keys and connections are ignored, because the inventory sets those.</summary>
+/// <summary>The command line of ssh or scp. Options that cannot change the destination are ignored.</summary>
 internal sealed class SshArguments
 {
     private const string SshValueLetters = "BbcDEeFIiJLlmOoPpQRSWw";
@@ -13,7 +13,7 @@ internal sealed class SshArguments
         StringComparer.OrdinalIgnoreCase,
         """
         AddKeysToAgent AddressFamily BatchMode CertificateFile CheckHostIP Ciphers ClearAllForwardings Compression ConnectionAttempts ConnectTimeout
-        ControlMaster ControlPath ControlPersist GlobalKnownHostsFile GSSAPIAuthentication HashKnownHosts HostKeyAlgorithms HostKeyAlias
+        ControlMaster ControlPersist GlobalKnownHostsFile GSSAPIAuthentication HashKnownHosts HostKeyAlgorithms HostKeyAlias
         IdentitiesOnly IdentityAgent IdentityFile KbdInteractiveAuthentication KexAlgorithms LogLevel MACs NumberOfPasswordPrompts
         PasswordAuthentication PreferredAuthentications PubkeyAcceptedAlgorithms PubkeyAcceptedKeyTypes PubkeyAuthentication RequestTTY
         ServerAliveCountMax ServerAliveInterval StrictHostKeyChecking TCPKeepAlive UpdateHostKeys UserKnownHostsFile VerifyHostKeyDNS
@@ -31,7 +31,16 @@ internal sealed class SshArguments
     internal string? Port { get; private set; }
 
     /// <summary>Whether the destination is reached through another host, from which an address can mean another machine.</summary>
-    internal bool HasJump { get; private set; }
+    internal bool HasJump => (Jump ?? ProxyCommand) is not null;
+
+    internal string? Jump { get => field == "none" ? null : field; private set; }
+
+    internal string? ProxyCommand { get => field == "none" ? null : field; private set; }
+
+    /// <summary>The socket of a shared connection.</summary>
+    internal string? ControlPath { get; private set; }
+
+    internal string? ConfigFile { get; private set; }
 
     internal bool HasNoInput { get; private set; }
 
@@ -102,13 +111,19 @@ internal sealed class SshArguments
                 Port ??= value;
                 break;
             case ('J', _):
-                HasJump = true;
+                Jump ??= value;
+                break;
+            case ('F', _):
+                ConfigFile = value;
+                break;
+            case ('S', false):
+                ControlPath = value;
                 break;
             case ('n', false):
                 HasNoInput = true;
                 break;
-            case ('4' or '6' or 'C' or 'c' or 'F' or 'i' or 'q' or 'T' or 'v', _):
-            case ('a' or 'e' or 'k' or 'M' or 'm' or 'S' or 't' or 'x', false) or ('B' or 'l' or 'O' or 'r' or 's', true):
+            case ('4' or '6' or 'C' or 'c' or 'i' or 'q' or 'T' or 'v', _):
+            case ('a' or 'e' or 'k' or 'M' or 'm' or 't' or 'x', false) or ('B' or 'l' or 'O' or 'r' or 's', true):
                 break;
             case ('A' or 'D' or 'f' or 'g' or 'L' or 'N' or 'O' or 'R' or 's' or 'W' or 'w' or 'X' or 'Y', false):
                 throw CreateTunnelError($"-{letter}");
@@ -129,8 +144,14 @@ internal sealed class SshArguments
             case "PORT":
                 Port ??= value;
                 break;
-            case "PROXYJUMP" or "PROXYCOMMAND":
-                HasJump |= value != "none";
+            case "PROXYJUMP":
+                Jump ??= value;
+                break;
+            case "PROXYCOMMAND":
+                ProxyCommand ??= value;
+                break;
+            case "CONTROLPATH":
+                ControlPath ??= value.Trim('"');
                 break;
             case "STDINNULL":
                 HasNoInput = value == "yes";

@@ -33,9 +33,12 @@ internal static class SshDropIn
         if (command.StartsWith("rsync --server", StringComparison.Ordinal))
             throw new CliFailureException($"rsync cannot work through Cavra, so nothing was sent. Use: {CliExecutable.Name} cp FILE HOST:PATH");
 
-        var host = await HostMapper.FindAsync(context.Api, destination, arguments);
+        var host = await HostMapper.FindAsync(context, destination, arguments);
         var mayRead = !arguments.HasNoInput && (command.Length == 0 || StdinEmbedder.MayReadStdin(command));
-        var (input, lateInput) = mayRead ? await context.ReadInputAsync(PipedInputReader.MaxBytes) : ([], null);
+
+        // A login is refused without input, so like a read, it waits only for a running producer.
+        var reader = command.Length == 0 ? "cat" : command;
+        var (input, lateInput) = mayRead ? await context.ReadInputAsync(reader, PipedInputReader.MaxBytes) : ([], null);
         var request = new CommandOfHandRequest { Command = AddInput(command, input, host.Name), Hosts = [host.Name], InferRollback = true };
         var fingerprint = WrappedCall.ComputeFingerprint(context.Settings.Id, ["ssh", host.Name, command], input);
         return new(context.SelectTicket(host.Environment), fingerprint, () => Task.FromResult(request)) { LateInput = lateInput };

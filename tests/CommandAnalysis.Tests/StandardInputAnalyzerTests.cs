@@ -1,0 +1,58 @@
+namespace Cavra.Actors.CommandAnalysis.Tests;
+
+public sealed class StandardInputAnalyzerTests
+{
+    [Theory]
+    [InlineData("tee app.conf")]
+    [InlineData("sudo -u app tee -a /etc/app.conf >/dev/null")]
+    [InlineData("cat > /etc/app.conf")]
+    [InlineData("cd /srv && sort -k 2 | sudo tee list")]
+    [InlineData("sed -e s/a/b/ -e s/c/d/ >out")]
+    [InlineData("sudo sh -c 'cat >/etc/motd'")]
+    [InlineData("timeout 5 dd of=/srv/data")]
+    [InlineData("bash -s")]
+    [InlineData("crontab -")]
+    [InlineData("xargs rm")]
+    [InlineData("psql shop")]
+    [InlineData("cp /dev/stdin app.conf")]
+    [InlineData("kubectl apply -f -")]
+    [InlineData("kubectl exec -i api -- tee /tmp/x")]
+    [InlineData("docker exec -i db mysql shop")]
+    public void Analyze_ChangeMadeFromItsInput_IsCertain(string command) => StandardInputAnalyzer.Analyze(command).ShouldBe(InputUse.Certain);
+
+    [Theory]
+    [InlineData("./import.sh")]
+    [InlineData("sudo python3 load.py")]
+    [InlineData("grep error")]
+    [InlineData("wc -l")]
+    [InlineData("curl -d @- http://localhost/")]
+    [InlineData("tar xzf -")]
+    [InlineData("rm -i old")]
+    [InlineData("docker compose run --rm app load")]
+    [InlineData("ls | while read f; do cat >$f; done")]
+    public void Analyze_UnknownProgramOrFilter_IsPossible(string command) => StandardInputAnalyzer.Analyze(command).ShouldBe(InputUse.Possible);
+
+    [Theory]
+    [InlineData("sudo systemctl restart nginx")]
+    [InlineData("rm -rf /tmp/a && mkdir /tmp/a")]
+    [InlineData("sudo sed -i s/a/b/ app.conf")]
+    [InlineData("echo 1 | sudo tee /etc/flag")]
+    [InlineData("echo x >>log")]
+    [InlineData("mysql shop < dump.sql")]
+    [InlineData("psql -c 'select 1'")]
+    [InlineData("tar -xzf a.tgz -C /srv")]
+    [InlineData("tail -n 5 app.log")]
+    [InlineData("grep -r error")]
+    [InlineData("cat a.conf > b.conf")]
+    [InlineData("sudo apt-get install -y jq")]
+    [InlineData("docker compose up -d")]
+    [InlineData("docker exec app ./migrate")]
+    [InlineData("kubectl exec -it api -- ls")]
+    [InlineData("kubectl scale deploy/api --replicas=2")]
+    [InlineData("find /tmp -name '*.log' -exec rm {} +")]
+    [InlineData("ss -ltn")]
+    [InlineData("sh -c 'touch a'")]
+    [InlineData("dd if=/dev/zero of=swap count=1")]
+    [InlineData("cat <<E >a\nb\nE")]
+    public void Analyze_OrdinaryCommand_IsUnlikely(string command) => StandardInputAnalyzer.Analyze(command).ShouldBe(InputUse.Unlikely);
+}
