@@ -33,7 +33,7 @@ internal sealed class CommandWarmUp(
         _ = WireJson.Options.GetTypeInfo(typeof(NotebookProgress));
 
         await journal.AppendCommitAsync(commit);
-        await investigations.ListJoinedAsync(SessionRehearsal.Actor, null, cancellationToken);
+        await investigations.ListJoinedAsync(SessionRehearsal.Actor, "", null, cancellationToken);
         await store.FindOpenByTicketAsync(head.TenantId, view.TicketId, cancellationToken);
         await credentials.FindByIdAsync(head.TenantId, SampleReadPlanner.Name, cancellationToken);
         await loginSharing.CanShareLoginsAsync(new() { Tenant = head.TenantId, ParentId = head.SessionId, Requester = view.RequestedBy });

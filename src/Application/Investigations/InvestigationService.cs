@@ -19,6 +19,9 @@ public sealed record InvestigationRequest(string Ticket, EnvironmentProfile? Pro
 {
     /// <summary>The default Kubernetes cluster for the investigation's commands.</summary>
     public string? Cluster { get; init; }
+
+    /// <summary>The terminal of a command that only names the ticket. Null if the author joins the investigation itself.</summary>
+    public string? Terminal { get; init; }
 }
 
 /// <summary>Opens, joins and closes investigations. A ticket has at most one open investigation.</summary>
@@ -57,7 +60,8 @@ public sealed class InvestigationService(
         accounts.CheckScope(actor, AdHocCommand.RunbookId, EnvironmentProfileCatalog.GetRules(profile).Environment);
 
     /// <summary>Lists the open investigations with a ticket that the actor has joined, newest first, except those of other teams.</summary>
-    public async Task<List<Investigation>> ListJoinedAsync(Actor actor, TargetEnvironment? environment, CancellationToken cancellationToken)
+    public async Task<List<Investigation>> ListJoinedAsync(
+        Actor actor, string terminal, TargetEnvironment? environment, CancellationToken cancellationToken)
     {
         List<Investigation> joined = [];
         string? cursor = null;
@@ -69,8 +73,24 @@ public sealed class InvestigationService(
         }
         while (cursor is not null);
         if (environment is not null) joined.RemoveAll(i => GetEnvironment(i) != environment);
+        joined = (await MarkLapsedAsync(actor, terminal, joined, cancellationToken)).FindAll(i => i.Lapsed is null);
         var foreign = await access.FindForeignAsync(actor, joined, cancellationToken);
         return joined.FindAll(i => !foreign.ContainsKey(i.InvestigationId));
+    }
+
+    /// <summary>Sets <see cref="Investigation.Lapsed"/> for the actor's terminal.</summary>
+    public async Task<List<Investigation>> MarkLapsedAsync(
+        Actor actor, string terminal, IEnumerable<Investigation> listed, CancellationToken cancellationToken)
+    {
+        List<Investigation> marked = [];
+        foreach (var investigation in listed)
+        {
+            var hasLapsed = investigation.ClosedAt is null
+                && await ParticipantRules.HasLapsedAsync(investigation, actor, terminal, time.GetUtcNow(), sessions, cancellationToken);
+            marked.Add(hasLapsed ? investigation with { Lapsed = true } : investigation);
+        }
+
+        return marked;
     }
 
     /// <summary>Joins the ticket's open investigation, or opens a new one.</summary>
@@ -135,9 +155,9 @@ public sealed class InvestigationService(
         return closed.Refusal?.Code != ApiError.CommandsRunning;
     }
 
-    /// <summary>Adds the actor to the participants.</summary>
-    public Task AddParticipantAsync(Actor actor, StoredInvestigation open, CancellationToken cancellationToken) =>
-        UpdateWithRetryAsync(actor.Tenant, open, investigation => AddParticipant(investigation, actor), null, cancellationToken);
+    /// <summary>Adds the author of a command to the participants.</summary>
+    public Task AddParticipantAsync(Actor actor, string terminal, StoredInvestigation open, CancellationToken cancellationToken) =>
+        UpdateWithRetryAsync(actor.Tenant, open, investigation => AddParticipant(investigation, actor, terminal), null, cancellationToken);
 
     /// <summary>Closes an investigation once each of its commands has ended, or was rejected before it changed anything.</summary>
     public async Task<EditResult<Investigation>> CloseInvestigationAsync(
@@ -206,13 +226,14 @@ public sealed class InvestigationService(
                 "cluster", $"the open investigation for {request.Ticket} uses the cluster {current}; to use {request.Cluster}, specify it with each command");
         }
 
-        Investigation ApplyJoin(Investigation before) => AddParticipant(before, author.Actor) with
+        Investigation ApplyJoin(Investigation before) => AddParticipant(before, author.Actor, request.Terminal) with
         {
             Cluster = before.Cluster ?? request.Cluster,
             Page = request.Page ?? before.Page,
             PageName = request.Page is null ? before.PageName : request.PageName,
         };
-        var entry = CreateAuditEntry(author, "investigation.join", stored.Investigation);
+        var isRenewal = request.Terminal is not null && stored.Investigation.People.Contains(author.Actor.Subject);
+        var entry = isRenewal ? null : CreateAuditEntry(author, "investigation.join", stored.Investigation);
         var joined = await UpdateWithRetryAsync(author.Actor.Tenant, stored, ApplyJoin, entry, cancellationToken) ?? stored.Investigation;
         return new(foreign is null ? joined : joined.WithoutNotes());
     }
@@ -241,6 +262,7 @@ public sealed class InvestigationService(
             OpenedBy = author.Actor.Subject,
             OpenedAt = time.GetUtcNow(),
             People = [author.Actor.Subject],
+            Visits = request.Terminal is null ? [] : [new(author.Actor.Subject, request.Terminal, time.GetUtcNow())],
             PageName = request.PageName,
             Page = request.Page,
         };
@@ -277,10 +299,8 @@ public sealed class InvestigationService(
         throw new StoreUnavailableException("Other requests are changing the investigation at the same time. Try again.");
     }
 
-    private static Investigation AddParticipant(Investigation investigation, Actor actor) =>
-        investigation.People.Length >= Investigation.MaxListedParticipants || investigation.People.Contains(actor.Subject)
-            ? investigation
-            : investigation with { People = investigation.People.Add(actor.Subject) };
+    private Investigation AddParticipant(Investigation investigation, Actor actor, string? terminal) =>
+        ParticipantRules.Add(investigation, actor.Subject, terminal, time.GetUtcNow());
 
     private AuditEntry CreateAuditEntry(ChangeAuthor author, string action, Investigation investigation) =>
         author.CreateAuditEntry(time.GetUtcNow(), action, $"investigation:{investigation.InvestigationId}", investigation.TicketId);

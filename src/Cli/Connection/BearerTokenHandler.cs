@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Subjects;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Connection;
 
@@ -16,6 +17,7 @@ internal sealed class BearerTokenHandler(ApiConnectionSettings target) : Delegat
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        request.Headers.Add(CommandStreamNames.TerminalHeader, TerminalIdentity.Current);
         var token = await target.GetTokenAsync(cancellationToken);
         var response = await SendWithTokenAsync(request, token, cancellationToken);
         if (response.StatusCode != HttpStatusCode.Unauthorized || target.Login is not { } login) return response;

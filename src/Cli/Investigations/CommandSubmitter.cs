@@ -24,11 +24,13 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
     internal bool AsksWhenUnhealthy { get; set; }
 
     /// <summary>Starts a run. Watching it with the same API client usually needs no further request.</summary>
-    internal Task<SessionView> StartAsync(ApiCommandContext call, CommandOfHandRequest request)
+    internal async Task<SessionView> StartAsync(ApiCommandContext call, CommandOfHandRequest request)
     {
         call.CancellationToken.ThrowIfCancellationRequested();
-        return CommandInterrupter.FinishRequestAsync(call, patient => OwnCommandGuard.StartAsync(
+        var run = await CommandInterrupter.FinishRequestAsync(call, patient => OwnCommandGuard.StartAsync(
             patient, request, ticket, key => SubmitAsync(patient, request, key)));
+        if (!IsForPrompt || !call.IsInteractive || ticket is null) TicketNotice.Print(call, run);
+        return run;
     }
 
     /// <summary>Plans the request in the investigation that <see cref="StartAsync"/> would use.</summary>
@@ -99,7 +101,7 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
     {
         if (IsForPrompt && call.IsInteractive)
             return;
-        call.Printer.PrintStatus($"opened an investigation for {opened}, which also records your commands without --ticket. "
+        call.Printer.PrintStatus($"opened an investigation for {opened}, which this terminal uses without --ticket until it is idle for an hour. "
             + $"To close it: {CliExecutable.Name} investigate {ShellQuoting.Quote(opened)} --close TEXT");
     }
 

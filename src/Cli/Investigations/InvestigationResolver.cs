@@ -1,8 +1,10 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -83,7 +85,7 @@ internal static class InvestigationResolver
 
     private static string FormatTickets(List<string> tickets)
     {
-        var newest = string.Join(" or ", tickets.Take(MaxListedTickets));
+        var newest = string.Join(" or ", tickets.Take(MaxListedTickets).Select(ShellQuoting.Quote));
         return tickets.Count <= MaxListedTickets ? newest : $"{newest} (`{CliExecutable.Name} investigation list` shows more)";
     }
 
@@ -97,7 +99,9 @@ internal static class InvestigationResolver
     internal static CliFailureException CreateNotFoundError(string? ticket, bool openOnly) => ticket is null
         ? new($"you are not part of an open investigation. To open or join one: {CliExecutable.Name} investigate TICKET", ExitCodes.Usage)
         : new($"no {(openOnly ? "open " : "")}investigation found for {ticket}."
-            + (GeneratedTicket.IsGenerated(ticket) ? "" : $" To open one: {CliExecutable.Name} investigate {ticket} --environment ENV --reason TEXT"));
+            + (GeneratedTicket.IsGenerated(ticket)
+                ? ""
+                : $" To open one: {CliExecutable.Name} investigate {ShellQuoting.Quote(ticket)} --environment ENV --reason TEXT"));
 
     internal static async Task<Investigation?> FindLatestForTicketAsync(ApiCommandContext call, string ticket, bool openOnly)
     {
@@ -114,7 +118,7 @@ internal static class InvestigationResolver
         var candidates = open.Items.Where(i => IsInEnvironment(i, environment)).ToList();
         if (candidates.Count == 0) return candidates;
         var subject = (await call.Client.Me.GetAsync(call.CancellationToken)).Subject;
-        return candidates.FindAll(i => i.People.Contains(subject, StringComparer.Ordinal));
+        return candidates.FindAll(i => i.People.Contains(subject, StringComparer.Ordinal) && ApiValue.From(i)["lapsed"].Boolean != true);
     }
 
     private static bool IsInEnvironment(Investigation investigation, string? environment) =>

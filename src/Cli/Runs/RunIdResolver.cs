@@ -70,5 +70,5 @@ internal static class RunIdResolver
     }
 
     // A command that looks like a read, but is not proven to be one, has the action "unknown".
-    private static bool IsRead(StepView step) => step.Effect is { Action: "read" } or { Action: "unknown", Reversal: "none" };
+    internal static bool IsRead(StepView step) => step.Effect is { Action: "read" } or { Action: "unknown", Reversal: "none" };
 }

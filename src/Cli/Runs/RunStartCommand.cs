@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
 
@@ -39,7 +40,8 @@ internal static class RunStartCommand
         };
         var watch = new Option<bool>("--watch", "-w")
         {
-            Description = "Watch the run until it finishes. If you press Ctrl-C, the run continues in the background.",
+            Description = "Watch the run until it finishes, and exit with its outcome. Without a terminal, also stop at a pause. "
+                + "If you press Ctrl-C, the run continues in the background.",
         };
         var exitStatus = RunWatchCommand.CreateExitStatusOption();
         var web = new Option<bool>(ConsoleLinks.OptionName) { Description = "Open the new run in the console" };
@@ -66,8 +68,9 @@ internal static class RunStartCommand
             }
             if (shouldShowRequest)
             {
+                TicketNotice.Print(call, session);
                 await SubmittedRequestPrinter.PrintAsync(call, session);
-                // Scripts rely on exit code 0 unless they pass --exit-status.
+                // Scripts rely on exit code 0 unless they watch the run.
                 return ExitCodes.Ok;
             }
             if (call.Printer.TryPrintJson(session)) return ExitCodes.Ok;

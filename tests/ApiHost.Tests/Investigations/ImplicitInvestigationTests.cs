@@ -268,6 +268,33 @@ public sealed class ImplicitInvestigationTests(ApiFixture fixture)
         preview["environment"].GetString().ShouldBe(environment);
     }
 
+    [Fact]
+    public async Task Ticket_NamedOnlyInACommand_StaysWithItsTerminalForAnHour_UntilItIsJoined()
+    {
+        var tenant = await CreateTenantAsync();
+        var first = await RunAsync("one", "REL-3");
+
+        (await FindTicketAsync("one")).ShouldBe("REL-3");
+        (await FindTicketAsync("two")).ShouldStartWith("auto:");
+        (await tenant.Operator.GetAsync(Investigations, ("Cavra-Terminal", "two")))["items"][0].GetProperty("lapsed").GetBoolean().ShouldBeTrue();
+        (await tenant.Operator.GetAsync(Investigations, ("Cavra-Terminal", "one"))).Text.ShouldNotMatch("lapsed|visits");
+
+        await tenant.Host.ExecuteSqlAsync($$"""
+            UPDATE investigations SET investigation = jsonb_set(investigation, '{visits,0,used_at}', '"{{DateTime.UtcNow.AddHours(-2):s}}Z"')
+            WHERE investigation_id = {{GetParent(first)}}
+            """);
+        (await FindTicketAsync("one")).ShouldStartWith("auto:");
+
+        (await tenant.Operator.PostAsync(Investigations, new { ticket_id = "REL-3" })).Status.ShouldBe(200);
+        await RunAsync("one", "REL-3");
+        (await FindTicketAsync("three")).ShouldBe("REL-3");
+
+        Task<TestApiResponse> RunAsync(string terminal, string? ticket) => tenant.Operator.PostAsync(
+            Commands, new { ticket_id = ticket, command = "uptime", hosts = (string[])["web-1"], use_joined = true }, ("Cavra-Terminal", terminal));
+
+        async Task<string?> FindTicketAsync(string terminal) => (await RunAsync(terminal, null))["ticket_id"].GetString();
+    }
+
     private static object CreateRestart(string? ticket, string host = "web-1") =>
         new { ticket_id = ticket, command = "systemctl restart nginx", hosts = new[] { host }, become = "root", no_rollback = "restart" };
 

@@ -4,6 +4,7 @@ using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Runbooks.AdHoc;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Cli.Tests.Investigations;
 
@@ -158,6 +159,51 @@ public sealed class DoCommandStreamTests
         (await cli.RunAsync("do", "--run", "3", "--", "sort")).ShouldBe(0, cli.Error);
 
         ReadSentCommand(api).ShouldBe("sort");
+    }
+
+    [Theory]
+    [InlineData("tee app.conf", false, "late\n", "tee app.conf <<'CAVRA_STDIN'\nlate\nCAVRA_STDIN")]
+    [InlineData("./import", true, "late\n", "./import <<'CAVRA_STDIN'\nlate\nCAVRA_STDIN")]
+    [InlineData("./import", true, null, null)]
+    [InlineData("./import", false, null, "./import")]
+    [InlineData("sudo systemctl restart shop", true, null, "sudo systemctl restart shop")]
+    public async Task Do_SilentPipe_WaitsOnlyIfTheCommandNeedsIt(string command, bool hasProducer, string? input, string? sent)
+    {
+        await using var api = await StartApiAsync("");
+        var pipe = new Pipe();
+        var time = new ManualTimeProvider();
+        using var cli = new CliTestHarness(api) { PipedInput = pipe.Reader.AsStream(), HasInputProducer = () => hasProducer, Time = time };
+
+        var exit = cli.RunAsync("do", "--run", "3", "--", command);
+        await new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(10)).UntilAsync(() =>
+        {
+            var isDecided = cli.Error.Contains(input is null ? "no data arrived" : "waiting for standard input", StringComparison.Ordinal);
+            if (!isDecided) time.Advance(TimeSpan.FromMinutes(1));
+            return isDecided || exit.IsCompleted;
+        });
+        if (input is not null)
+        {
+            await pipe.Writer.WriteAsync(Encoding.UTF8.GetBytes(input), TestContext.Current.CancellationToken);
+            await pipe.Writer.CompleteAsync();
+        }
+
+        (await exit).ShouldBe(sent is null ? ExitCodes.Usage : 0, cli.Error);
+        (api.Requests.Any() ? ReadSentCommand(api) : null).ShouldBe(sent);
+    }
+
+    [Theory]
+    [InlineData("INC-1", "write", true)]
+    [InlineData("INC-1", "read", false)]
+    [InlineData("auto:prod-1", "write", false)]
+    public async Task Do_Change_PrintsItsTicketFirst(string ticket, string action, bool isPrinted)
+    {
+        var run = $$"""{"session_id":7,"ticket_id":"{{ticket}}","state":"queued","steps":[{"step_number":1,"effect":{"action":"{{action}}"} }]}""";
+        await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/commands", run, 201);
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("do", "--detach", "--", "./fix")).ShouldBe(0, cli.Error);
+
+        cli.Error.StartsWith($"ticket {ticket}\n", StringComparison.Ordinal).ShouldBe(isPrinted, cli.Error);
     }
 
     [Theory]

@@ -47,6 +47,29 @@ public sealed class InvestigationCommandTests
         api.Requests.Single(r => r.Method == "POST").Body.ShouldContain("use_joined");
     }
 
+    [Fact]
+    public async Task Comment_OnlyTicketHasLapsed_IsNotAddedToIt()
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/me", """{"subject":"ann"}""")
+            .AddResponse("GET " + InvestigationsPath, """{"items":[{"investigation_id":9,"ticket_id":"INC-1","people":["ann"],"lapsed":true}]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("do", "--comment", "unrelated")).ShouldBe(ExitCodes.Usage, cli.Error);
+
+        api.Requests.ShouldAllBe(request => request.Method == "GET");
+    }
+
+    [Fact]
+    public async Task Hint_TicketWithShellSyntax_IsQuoted()
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET " + InvestigationsPath, """{"items":[]}""");
+        using var cli = new CliTestHarness(api);
+
+        await cli.RunAsync("investigate", "INC $(id)", "--close", "done");
+
+        cli.Error.ShouldContain("investigate 'INC $(id)' --environment");
+    }
+
     [Theory]
     [InlineData("do")]
     [InlineData("do", "--comment", "x", "--", "ls")]

@@ -20,7 +20,9 @@ internal sealed partial class AdHocCommandEndpoints
 
     private static (StandaloneRequest Request, bool UsesJoined) ReadRequestAndSelection(JsonBody body) => (
         ReadStandaloneRequest(body),
-        body.Flag(CommandStreamNames.UseJoinedField, "Without 'ticket_id', use the only open investigation that you have joined in the targets' environment") == true);
+        body.Flag(CommandStreamNames.UseJoinedField,
+            "Without 'ticket_id', use the only open investigation that you have joined in the targets' environment. One that you only named in a "
+                + "command counts until it has been idle for an hour, and only for requests with the same Cavra-Terminal header") == true);
 
     private static string FormatTickets(List<Investigation> joined)
     {
@@ -31,7 +33,7 @@ internal sealed partial class AdHocCommandEndpoints
 
     private async Task<StandaloneRequest?> SelectJoinedOrWriteProblemAsync(HttpContext context, Actor actor, StandaloneRequest request)
     {
-        var joined = await service.ListJoinedAsync(actor, request.Environment, context.RequestAborted);
+        var joined = await service.ListJoinedAsync(actor, TerminalReader.Read(context), request.Environment, context.RequestAborted);
         var hasClearEnvironment = false;
         if (joined.Count > 0 && request.Body.Command is { } command && command.GetAllCommands().Any(each => each.HasTargets))
         {

@@ -220,16 +220,16 @@ internal sealed partial class AdHocCommandEndpoints(
             Origin = request.CreateOrigin(actor),
             ParentId = parent.Id,
             IsReadOnly = parent.IsPausedSession,
-            OpenInvestigation = joinsLater && parent.Stored is { } stored ? _ => AddParticipantAsync(actor, stored, context.RequestAborted) : null,
+            OpenInvestigation = joinsLater && parent.Stored is { } stored ? _ => AddParticipantAsync(context, actor, stored) : null,
         };
         await createEndpoints.StartSessionAsync(context, startRequest, key is null
             ? null
             : new(key, body.ComputeDigest(), $"POST {context.Request.Path}"));
     }
 
-    private async Task<EditResult<Investigation>> AddParticipantAsync(Actor actor, StoredInvestigation stored, CancellationToken cancellationToken)
+    private async Task<EditResult<Investigation>> AddParticipantAsync(HttpContext context, Actor actor, StoredInvestigation stored)
     {
-        await service.AddParticipantAsync(actor, stored, cancellationToken);
+        await service.AddParticipantAsync(actor, TerminalReader.Read(context), stored, context.RequestAborted);
         return new(stored.Investigation);
     }
 
@@ -340,7 +340,7 @@ internal sealed partial class AdHocCommandEndpoints(
             return null;
         }
 
-        if (isStarting) await service.AddParticipantAsync(actor, stored, context.RequestAborted);
+        if (isStarting) await AddParticipantAsync(context, actor, stored);
         return ToParent(stored);
     }
 

@@ -110,7 +110,8 @@ internal sealed class InvestigationEndpoints(
             // A guest finds it only by its ticket. Otherwise the CLI would keep filing commands where the guest cannot close them.
             var visible = page.Items.Where(i => !foreign.ContainsKey(i.InvestigationId) || (ticketId is not null && i.People.Contains(actor.Subject)))
                 .Select(i => foreign.ContainsKey(i.InvestigationId) ? i.WithoutNotes() : i);
-            return page with { Items = [.. visible.Where(i => accounts.CanViewEnvironment(actor, InvestigationService.GetEnvironment(i)))] };
+            visible = visible.Where(i => accounts.CanViewEnvironment(actor, InvestigationService.GetEnvironment(i)));
+            return page with { Items = [.. await service.MarkLapsedAsync(actor, TerminalReader.Read(context), visible, context.RequestAborted)] };
         });
     }
 
@@ -135,7 +136,10 @@ internal sealed class InvestigationEndpoints(
         var request = ReadOpenRequest(body);
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
         if (request.Page is { } page) request = request with { Page = DocumentSecretMasker.MaskSecrets(page, redaction) };
-        var outcome = await service.OpenOrJoinAsync(NamedResourceHelper.GetAuthor(context), request, context.RequestAborted);
+        var author = NamedResourceHelper.GetAuthor(context);
+        // An AI agent has its person's subject, and must not choose the ticket of their commands.
+        if (author.Actor.Agent is not null) request = request with { Terminal = TerminalReader.Read(context) };
+        var outcome = await service.OpenOrJoinAsync(author, request, context.RequestAborted);
         if (outcome.IsNew) context.Response.Headers.Location = $"/api/v1/investigations/{outcome.Item!.InvestigationId}";
         await NamedResourceHelper.WriteEditResultAsync(context, outcome);
     }

@@ -48,6 +48,14 @@ public sealed record Investigation
     /// <summary>The participants, in the order in which they joined.</summary>
     public required ImmutableArray<string> People { get; init; }
 
+    /// <summary>Where and when the participants who only named the ticket in a command have used it. It is stored, but never sent.</summary>
+    [JsonIgnore] public ImmutableArray<TicketVisit> Visits { get => field.IsDefault ? [] : field; init; }
+
+    /// <summary>
+    /// In lists, true if you only named the ticket in a command, from another terminal or over an hour ago, so that <c>use_joined</c> skips it.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public bool? Lapsed { get; init; }
+
     /// <summary>The name of the attached Markdown runbook.</summary>
     public string? PageName { get; init; }
 
@@ -66,6 +74,10 @@ public sealed record Investigation
     /// <summary>Returns the view for a participant from another team, who can run commands under the ticket but not read the notes.</summary>
     public Investigation WithoutNotes() => this with { Reason = null, PageName = null, Page = null, Outcome = null, Cluster = null };
 }
+
+/// <summary>The latest use of a ticket from one terminal or script.</summary>
+/// <param name="Terminal">A digest of the caller's name for the terminal.</param>
+public sealed record TicketVisit(string Subject, string Terminal, DateTimeOffset UsedAt);
 
 /// <summary>An investigation with its row version.</summary>
 /// <param name="Version">The version that an update must supply for optimistic concurrency.</param>

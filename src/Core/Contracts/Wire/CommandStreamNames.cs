@@ -20,6 +20,9 @@ public static class CommandStreamNames
     /// <summary>The type of a response whose first line is the run, and whose other lines are its events.</summary>
     public const string MediaType = "application/x-ndjson";
 
+    /// <summary>The request header that identifies the caller's terminal or script. Its value is any text.</summary>
+    public const string TerminalHeader = "Cavra-Terminal";
+
     public const string OpenedHeader = "Cavra-Investigation-Opened";
 
     public const string JoinedTicketsHeader = "Cavra-Joined-Tickets";

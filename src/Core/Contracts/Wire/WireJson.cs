@@ -112,6 +112,7 @@ public static class WireJson
 [JsonSerializable(typeof(ImmutableArray<CredentialLease>))]
 [JsonSerializable(typeof(RunComment))]
 [JsonSerializable(typeof(Investigation))]
+[JsonSerializable(typeof(ImmutableArray<TicketVisit>))]
 [JsonSerializable(typeof(NotebookProgress))]
 [JsonSerializable(typeof(Hook))]
 [JsonSerializable(typeof(HookDelivery))]

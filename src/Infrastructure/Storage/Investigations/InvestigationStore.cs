@@ -15,6 +15,8 @@ namespace Cavra.Actors.Storage.Investigations;
 /// </summary>
 internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestigationStore
 {
+    private const string VisitsKey = "visits";
+
     private const string SelectSql = "SELECT version, investigation::text, notebook::text FROM investigations WHERE tenant_id = $1";
 
     private const string SelectOpenSql = """
@@ -91,10 +93,24 @@ internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestiga
         (await database.QueryAsTenantAsync(tenant, command, DatabaseExecutor.CreateListReader(ReadInvestigation), cancellationToken))
             .SingleOrDefault();
 
-    private static string ToJson(Investigation investigation) => JsonSerializer.Serialize(investigation, WireJson.Options);
+    private static string ToJson(Investigation investigation)
+    {
+        var document = JsonSerializer.SerializeToNode(investigation, WireJson.Options)!;
+        if (!investigation.Visits.IsEmpty) document[VisitsKey] = JsonSerializer.SerializeToNode(investigation.Visits, WireJson.Options);
+        return document.ToJsonString(WireJson.Options);
+    }
+
+    private static Investigation FromJson(string json)
+    {
+        var document = JsonElement.Parse(json);
+        var investigation = document.Deserialize<Investigation>(WireJson.Options)!;
+        return document.TryGetProperty(VisitsKey, out var visits)
+            ? investigation with { Visits = visits.Deserialize<ImmutableArray<TicketVisit>>(WireJson.Options) }
+            : investigation;
+    }
 
     private static StoredInvestigation ReadInvestigation(NpgsqlDataReader row) =>
-        new(JsonSerializer.Deserialize<Investigation>(row.GetString(1), WireJson.Options)!, row.GetInt32(0))
+        new(FromJson(row.GetString(1)), row.GetInt32(0))
         {
             Notebook = row.IsDBNull(2) ? new() : JsonSerializer.Deserialize<NotebookProgress>(row.GetString(2), WireJson.Options)!,
             CommandCount = row.FieldCount > 3 ? row.GetInt32(3) : 0,
