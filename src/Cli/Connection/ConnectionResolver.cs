@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Connection;
 
@@ -137,8 +138,8 @@ internal sealed class ConnectionResolver(CliContext context, ConnectionArguments
                 arguments.Identity is not null ? $"no token for {address}: --as works only with a local development instance."
                 : context.GetVariable("CAVRA_TOKEN") is not null && FindOtherTokenServer(server) is { } variable
                     ? $"no token for {address}: CAVRA_TOKEN is sent only to the server in {variable}. To use it for this server, set "
-                        + $"CAVRA_API={address}. Otherwise, run `{context.CommandName} login {address}`."
-                    : $"no token for {address}. Run `{context.CommandName} login {address}`, or set CAVRA_TOKEN.",
+                        + $"CAVRA_API={ShellQuoting.Quote(address)}. Otherwise, run `{context.CommandName} login {ShellQuoting.Quote(address)}`."
+                    : $"no token for {address}. Run `{context.CommandName} login {ShellQuoting.Quote(address)}`, or set CAVRA_TOKEN.",
                 ExitCodes.Usage);
         var identity = arguments.Identity ?? defaultIdentity;
         return devFile.Tokens.TryGetValue(identity, out var token)

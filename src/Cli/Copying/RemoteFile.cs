@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Copying;
 
@@ -23,7 +24,11 @@ internal sealed record RemoteFile(string Hosts, string Path)
         if (operand.Split(':', 2) is not [{ Length: > 0 } host, var path] || host.AsSpan().ContainsAny('/', '\\'))
             return null;
         if (host.Split('@') is [var user, var name])
-            throw new CliFailureException($"the inventory sets the SSH user. Write {name}:{path}, and add --become {user} if necessary.", ExitCodes.Usage);
+        {
+            throw new CliFailureException($"the inventory sets the SSH user. Write {ShellQuoting.Quote($"{name}:{path}")}, "
+                + $"and add --become {ShellQuoting.Quote(user)} if necessary.", ExitCodes.Usage);
+        }
+
         return hasDriveLetters && host.Length == 1 ? null : new(host, path);
     }
 

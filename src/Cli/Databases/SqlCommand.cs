@@ -6,6 +6,7 @@ using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Databases;
 
@@ -98,7 +99,7 @@ internal sealed class SqlCommand
         }
 
         return !string.IsNullOrWhiteSpace(text) ? (text, path) : throw new CliFailureException(
-            $"specify the SQL as an argument, with --file or on standard input. To list the tables: {CliExecutable.Name} sql {call.GetValue(_database)} '\\dt'",
+            $"specify the SQL as an argument, with --file or on standard input. To list the tables: {CliExecutable.Name} sql {ShellQuoting.Quote(call.GetValue(_database))} '\\dt'",
             ExitCodes.Usage);
     }
 }

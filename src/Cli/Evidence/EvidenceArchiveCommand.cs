@@ -40,7 +40,7 @@ internal static class EvidenceArchiveCommand
             var request = GetArchivePath(call.Client, range, call.GetValue(environment), call.GetValue(changes));
             var path = await EvidenceDownloader.SaveToNewFileAsync(call, name, request);
             await context.Out.WriteLineAsync(
-                TerminalTextEscaper.EscapeMultiline($"{path}\n{DescribeArchive(path)}\nverify it with: {CliExecutable.Name} evidence verify {path}"));
+                TerminalTextEscaper.EscapeMultiline($"{path}\n{DescribeArchive(path)}\nverify it with: {CliExecutable.Name} evidence verify {ShellQuoting.Quote(path)}"));
             return ExitCodes.Ok;
         });
     }

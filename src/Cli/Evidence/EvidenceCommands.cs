@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Evidence;
 
@@ -30,7 +31,7 @@ internal static class EvidenceCommands
         {
             var path = await EvidenceDownloader.SaveToNewFileAsync(
                 call, call.GetValue(output)!.ToString(), call.Client.Executions[call.GetValue(id)].Evidence.Path);
-            await context.Out.WriteLineAsync($"{path}\nverify it with: {CliExecutable.Name} evidence verify {path}");
+            await context.Out.WriteLineAsync($"{path}\nverify it with: {CliExecutable.Name} evidence verify {ShellQuoting.Quote(path)}");
             return ExitCodes.Ok;
         });
     }

@@ -167,7 +167,7 @@ internal static class InvestigateCommand
         if (investigation.ClosedAt is not null) return ExitCodes.Ok;
         call.Printer.PrintStatus($"to run a command: {call.Context.CommandName} do --hosts HOSTS -- COMMAND");
         if (investigation.PageName is { Length: > 0 } name)
-            call.Printer.PrintStatus($"to walk through {name}: {call.Context.CommandName} investigate {investigation.TicketId} --guided");
+            call.Printer.PrintStatus($"to walk through {name}: {call.Context.CommandName} investigate {ShellQuoting.Quote(investigation.TicketId)} --guided");
         return ExitCodes.Ok;
     }
 
@@ -177,6 +177,6 @@ internal static class InvestigateCommand
         var closed = await call.Client.Investigations[open.InvestigationId.ToText()].Close.PostAsync(
             new InvestigationOutcome { Outcome = outcome }, call.CancellationToken);
         return call.Printer.PrintResponse(closed,
-            $"{ticket} closed. To create a runbook from it: {call.Context.CommandName} runbook draft {ticket} --out FILE.md");
+            $"{ticket} closed. To create a runbook from it: {call.Context.CommandName} runbook draft {ShellQuoting.Quote(ticket)} --out FILE.md");
     }
 }

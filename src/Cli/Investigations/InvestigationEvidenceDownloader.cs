@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Evidence;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -11,7 +12,7 @@ internal static class InvestigationEvidenceDownloader
     {
         var investigation = await InvestigationResolver.GetLatestForTicketAsync(call, ticket);
         await EvidenceDownloader.SaveOrOverwriteAsync(call, file, call.Client.Investigations[investigation.InvestigationId.ToText()].Evidence.Path);
-        call.Printer.PrintLine($"saved the evidence for {ticket} to {file}; verify it with: {call.Context.CommandName} evidence verify {file}");
+        call.Printer.PrintLine($"saved the evidence for {ticket} to {file}; verify it with: {call.Context.CommandName} evidence verify {ShellQuoting.Quote(file)}");
         return ExitCodes.Ok;
     }
 }

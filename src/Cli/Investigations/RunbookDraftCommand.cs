@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -34,9 +35,9 @@ internal static class RunbookDraftCommand
             await using (var stream = new FileStream(Path.GetFullPath(name, call.Context.CurrentDirectory), FileMode.CreateNew))
                 await stream.WriteAsync(markdown, call.CancellationToken);
             call.Printer.PrintLine(
-                $"{name}: run `{call.Context.CommandName} runbook check {name}` to see what needs fixing, then save the runbook with "
-                    + $"`{call.Context.CommandName} runbook apply {name}`, or submit it for review with "
-                    + $"`{call.Context.CommandName} runbook propose {name} --reason TEXT`");
+                $"{name}: run `{call.Context.CommandName} runbook check {ShellQuoting.Quote(name)}` to see what needs fixing, then save the runbook with "
+                    + $"`{call.Context.CommandName} runbook apply {ShellQuoting.Quote(name)}`, or submit it for review with "
+                    + $"`{call.Context.CommandName} runbook propose {ShellQuoting.Quote(name)} --reason TEXT`");
             return ExitCodes.Ok;
         });
     }

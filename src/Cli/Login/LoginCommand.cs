@@ -123,7 +123,7 @@ internal sealed class LoginCommand(CliContext context)
         if (list.Find(name) is { } other && other.Server != server)
             throw new CliFailureException(
                 $"context {name} already points to {ServerUrlParser.Format(other.Server)}. Choose another name with --context, or run "
-                    + $"`{context.CommandName} context delete {name}` first.",
+                    + $"`{context.CommandName} context delete {ShellQuoting.Quote(name)}` first.",
                 ExitCodes.Usage);
         return (server, name);
     }

@@ -82,6 +82,6 @@ internal static class ProviderDiscovery
         return new(problem.ReadCause().Kind == CauseKinds.DevelopmentInstance
             ? $"{address} is a development instance, which needs no login. To act as one of its test users, add --as NAME to a command."
             : $"{address} is not set up for CLI login. Ask an admin to set CAVRA_CLI__CLIENT_ID on the server, or pipe a token to "
-                + $"`{context.CommandName} login {address} --with-token`.");
+                + $"`{context.CommandName} login {ShellQuoting.Quote(address)} --with-token`.");
     }
 }

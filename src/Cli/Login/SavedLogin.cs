@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Login;
 
@@ -39,7 +40,8 @@ internal sealed class SavedLogin(CliContext context, SavedContext saved, SavedTo
     internal static string FormatLoginCommand(CliContext context, SavedContext saved)
     {
         var isEmergency = saved.Tokens?.Bearer.StartsWith("emergency.", StringComparison.Ordinal) == true;
-        return $"{context.CommandName} login --context {saved.Name}{(saved.Client is null && !isEmergency ? " --with-token" : "")}";
+        var option = saved.Client is null && !isEmergency ? " --with-token" : "";
+        return $"{context.CommandName} login --context {ShellQuoting.Quote(saved.Name)}{option}";
     }
 
     // Parallel requests share one sign-in.

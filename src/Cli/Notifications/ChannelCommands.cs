@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Notifications;
 
@@ -69,7 +70,7 @@ internal static class ChannelCommands
             var reason = result.LastError is { Length: > 0 } error ? error : "no attempt has finished yet";
             throw new CliFailureException($"the test notification was not delivered to {channel}: {reason}"
                 + (result.State == "pending"
-                    ? $"\n  Cavra keeps trying. Check with: {context.CommandName} notification list --state all --connector {channel}"
+                    ? $"\n  Cavra keeps trying. Check with: {context.CommandName} notification list --state all --connector {ShellQuoting.Quote(channel)}"
                     : ""));
         });
     }
@@ -98,7 +99,7 @@ internal static class ChannelCommands
             call.Printer.PrintResponse(removed, $"{channel} removed");
             if (removed.Pending > 0)
                 call.Printer.PrintStatus($"{removed.Pending} undelivered notification(s) were marked as failed. List them with: "
-                    + $"{context.CommandName} notification list --connector {channel}");
+                    + $"{context.CommandName} notification list --connector {ShellQuoting.Quote(channel)}");
             return ExitCodes.Ok;
         });
     }

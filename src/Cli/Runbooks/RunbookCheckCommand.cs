@@ -6,6 +6,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
@@ -70,7 +71,7 @@ internal static class RunbookCheckCommand
             // In a runbook, a secret is an error.
             foreach (var secret in HardcodedSecretFinding.FindSecrets(text)) printer.PrintLine($"{file.Path}: warning: {secret}");
             printer.PrintLine(
-                $"{file.Path} is not a runbook. Use it with `{CliExecutable.Name} investigate TICKET --with {file.Path}`, or add `runbook:` "
+                $"{file.Path} is not a runbook. Use it with `{CliExecutable.Name} investigate TICKET --with {ShellQuoting.Quote(file.Path)}`, or add `runbook:` "
                 + "to its front matter.");
             return true;
         }

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Doctor;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Processes;
 using Cavra.Actors.Installation.Processes;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Setup;
 
@@ -122,7 +123,7 @@ internal sealed class SetupInstaller(CliContext context, ServerConfigurationFile
         {
             if (answers.Provider is null) return;
             var subject = me.Subject;
-            context.Report($"warning: {subject} is not an admin. If the provider's tokens have no verified email address, run setup with --admin {subject}.");
+            context.Report($"warning: {subject} is not an admin. If the provider's tokens have no verified email address, run setup with --admin {ShellQuoting.Quote(subject)}.");
             return;
         }
 

@@ -104,7 +104,7 @@ internal sealed class DatabaseShell(ShellSettings settings, bool isPostgres) : S
     private void RefuseOtherDatabase(string name)
     {
         if (name != Settings.Target)
-            throw new CliFailureException($"this shell stays in {Settings.Target}. For another database: {CliExecutable.Name} shell {name}");
+            throw new CliFailureException($"this shell stays in {Settings.Target}. For another database: {CliExecutable.Name} shell {ShellQuoting.Quote(name)}");
     }
 
     private bool TryHandleLocally(ApiCommandContext call, string text)

@@ -3,6 +3,7 @@ using Cavra.Actors.Application.People;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Subjects;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
@@ -20,7 +21,8 @@ internal sealed class ProviderLinkResolver(IRegistryDirectory<BuiltInUser> users
         if (FindLinked(all, actor.Owner) is { } owner) actor = actor with { Owner = owner.Name };
         if (FindLinked(all, providerSubject) is { } user) actor = actor with { Subject = user.Name };
         else if (settings.HasBuiltInAccounts && (all.ContainsKey(actor.Subject) || all.Values.Any(IsAwaitingLink)))
-            return (null, new("account", $"may belong to a built-in user who is not linked yet. If you are one, ask an admin to run `cavra user link NAME {providerSubject}`"));
+            return (null, new("account", "may belong to a built-in user who is not linked yet. If you are one, ask an admin to run "
+                + $"`cavra user link NAME {ShellQuoting.Quote(providerSubject ?? "SUBJECT")}`"));
         return IsDisabled(actor) ? (null, Disabled) : (actor, null);
     }
 

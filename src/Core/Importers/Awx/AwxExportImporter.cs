@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Importers.Awx;
 
@@ -107,7 +108,7 @@ internal sealed partial class AwxExportImporter
         List<string> nextCommands =
         [
             .. Projects.Folders.Select(f => f.FetchInstruction),
-            .. hostFiles.Select(h => $"cavra host import {h.Name} --environment ENVIRONMENT --user ACCOUNT --key CREDENTIAL"),
+            .. hostFiles.Select(h => $"cavra host import {ShellQuoting.Quote(h.Name)} --environment ENVIRONMENT --user ACCOUNT --key CREDENTIAL"),
             "cavra runbook apply *.yaml",
         ];
         if (schedules is not null) nextCommands.Add($"sh {schedules.Name} --profile PROFILE");

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Credentials.Sealed;
 
@@ -40,7 +41,7 @@ internal static unsafe partial class SecretFileValidator
             return $"{path} belongs to user {owner} but this process runs as user {GetEffectiveUserId()}. Change the file's owner with chown, or run the process as its owner";
         return (mode & GroupAndOtherMask) == 0
             ? null
-            : $"{path} is accessible to other users (mode {Convert.ToString(mode & 0xFFF, 8)}). Run chmod 600 {path}, and replace the file if it may "
+            : $"{path} is accessible to other users (mode {Convert.ToString(mode & 0xFFF, 8)}). Run chmod 600 {ShellQuoting.Quote(path)}, and replace the file if it may "
                 + "have been exposed";
     }
 
