@@ -180,7 +180,7 @@ public sealed class LoginTests
             .AddResponse("POST /token", "", 503)
             .AddResponse("POST /token", """{"access_token":"access-2","expires_in":3600}""")
             .AddResponse("GET /api/v1/me", Me)
-            .AddResponse("GET /api/v1/executions/7", BuildSession("executing"))
+            .AddResponse("GET /api/v1/executions/7", BuildSession("executing", lastEvent: 0))
             .AddEventScript(socket =>
             {
                 socketTokens.Add(socket.Token);

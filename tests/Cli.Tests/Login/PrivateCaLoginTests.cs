@@ -74,7 +74,7 @@ public sealed class PrivateCaLoginTests
         ProviderQuirkTests.AddProvider(api)
             .AddResponse("POST /token", """{"access_token":"a","refresh_token":"r","expires_in":1}""")
             .AddResponse("GET /api/v1/me", Me)
-            .AddResponse("GET /api/v1/executions/7", BuildSession("executing"))
+            .AddResponse("GET /api/v1/executions/7", BuildSession("executing", lastEvent: 0))
             .AddEventScript(async socket =>
             {
                 await socket.SendAsync(BuildEvent(1, "session.completed", """{"to":"completed"}"""));
