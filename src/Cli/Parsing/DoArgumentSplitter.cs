@@ -153,5 +153,6 @@ internal static class DoArgumentSplitter
         return FindOption(command, argument) is { } option && option.ValueType != typeof(bool);
     }
 
-    private static Option? FindOption(Command command, string name) => command.Options.FirstOrDefault(o => o.Name == name || o.Aliases.Contains(name));
+    private static Option? FindOption(Command command, string name) =>
+        command.Options.FirstOrDefault(o => o.Name == name || o.Aliases.Contains(name));
 }

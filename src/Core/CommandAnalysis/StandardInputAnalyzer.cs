@@ -40,9 +40,29 @@ public static class StandardInputAnalyzer
     /// <summary>Programs that read standard input unless they get a file or code. The letters are the options that take a value.</summary>
     private static readonly FrozenDictionary<string, string> Filters = new Dictionary<string, string>(StringComparer.Ordinal)
     {
-        ["awk"] = "Fv", ["base64"] = "w", ["bunzip2"] = "", ["bzip2"] = "", ["cat"] = "", ["cut"] = "bcdf", ["envsubst"] = "",
-        ["grep"] = "ABCm", ["gunzip"] = "", ["gzip"] = "", ["head"] = "cn", ["jq"] = "", ["md5sum"] = "", ["sed"] = "", ["sha256sum"] = "",
-        ["sort"] = "kotST", ["tac"] = "", ["tail"] = "cn", ["uniq"] = "fsw", ["wc"] = "", ["xz"] = "T", ["zcat"] = "", ["zstd"] = "o",
+        ["awk"] = "Fv",
+        ["base64"] = "w",
+        ["bunzip2"] = "",
+        ["bzip2"] = "",
+        ["cat"] = "",
+        ["cut"] = "bcdf",
+        ["envsubst"] = "",
+        ["grep"] = "ABCm",
+        ["gunzip"] = "",
+        ["gzip"] = "",
+        ["head"] = "cn",
+        ["jq"] = "",
+        ["md5sum"] = "",
+        ["sed"] = "",
+        ["sha256sum"] = "",
+        ["sort"] = "kotST",
+        ["tac"] = "",
+        ["tail"] = "cn",
+        ["uniq"] = "fsw",
+        ["wc"] = "",
+        ["xz"] = "T",
+        ["zcat"] = "",
+        ["zstd"] = "o",
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     public static InputUse Analyze(string text) => Analyze(text, 0);

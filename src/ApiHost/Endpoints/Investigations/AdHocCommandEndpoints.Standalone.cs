@@ -136,7 +136,8 @@ internal sealed partial class AdHocCommandEndpoints
         if (request.Ticket is null) return await service.OpenImplicitAsync(author, environment, context.RequestAborted);
         var profile = open?.Investigation.EnvironmentProfile ?? EnvironmentProfileCatalog.GetAdHocProfile(environment);
         var result = await service.OpenOrJoinAsync(
-            author, new(request.Ticket, profile, request.Body.Reason, null, null) { Terminal = TerminalReader.Read(context) }, context.RequestAborted);
+            author, new(request.Ticket, profile, request.Body.Reason, null, null) { Terminal = TerminalReader.Read(context) },
+            context.RequestAborted);
         if (result.IsNew) context.Response.Headers[CommandStreamNames.OpenedHeader] = "true";
         return result;
     }
