@@ -242,6 +242,7 @@ public static class CavraSiloExtensions
         services.AddStore(s => s.KeptFiles);
         services.AddStore(s => s.SavedObjects);
         services.AddStore(s => s.CopyChunks);
+        services.AddStore(s => s.Disk);
     }
 
     private static void AddInventoryStores(this IServiceCollection services)

@@ -41,7 +41,7 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
                 ResponseExample = null,
             });
         group.MapPut(ChunkPath, context => HandleRequestAsync(context, SavedObjectAction.SaveChunk),
-            CreateDoc("Store a chunk of the file that a step downloads", ApiError.FileTooLarge, ApiError.FilesFull) with
+            CreateDoc("Store a chunk of the file that a step downloads", ApiError.FileTooLarge, ApiError.FilesFull, ApiError.NoSuchFile) with
             {
                 Status = StatusCodes.Status204NoContent,
                 ResponseExample = null,

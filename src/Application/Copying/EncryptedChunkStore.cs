@@ -10,7 +10,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.Copying;
 
 /// <summary>Encrypts each chunk with a key that is derived for its file and owner, and binds it to its position.</summary>
-internal sealed class EncryptedChunkStore(ICopyChunkStore store, SealedValueService values)
+internal sealed class EncryptedChunkStore(ICopyChunkStore store, IDatabaseDisk disk, SealedValueService values)
 {
     internal static readonly Refusal Missing =
         Refusal.Create(ApiError.NoSuchFile, "The file's content is not on the server, or has expired. Copy the file again.");
@@ -20,6 +20,12 @@ internal sealed class EncryptedChunkStore(ICopyChunkStore store, SealedValueServ
 
     public async Task<Refusal?> SaveAsync(StoredCopyId id, int number, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
+        if (!await disk.HasRoomAsync(content.Length, cancellationToken))
+        {
+            await store.TryExpireAsync(id, cancellationToken);
+            return IDatabaseDisk.Full;
+        }
+
         try
         {
             using var cipher = await CreateCipherAsync(id);

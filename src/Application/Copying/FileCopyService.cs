@@ -13,12 +13,15 @@ namespace Cavra.Actors.Application.Copying;
 /// Passes files between requesters and workers through the database, so that any server can handle any chunk. Both ends check the hash, so the
 /// server computes none.
 /// </summary>
-public sealed class FileCopyService(ICopyChunkStore store, SealedValueService values, IAuditLog audit, TimeProvider time)
+public sealed class FileCopyService(ICopyChunkStore store, IDatabaseDisk disk, SealedValueService values, IAuditLog audit, TimeProvider time)
 {
     public static readonly Refusal UpgradeRefusal = Refusal.Create(
         ApiError.ClusterUpgrading, "Files cannot be copied until all servers and workers are upgraded. Some still run an earlier release.");
 
-    private readonly EncryptedChunkStore _chunks = new(store, values);
+    private static readonly Refusal Lost =
+        Refusal.Create(ApiError.NoSuchFile, "The server has lost a part of the file, as after a crash or failover of its database. Try again.");
+
+    private readonly EncryptedChunkStore _chunks = new(store, disk, values);
 
     /// <param name="offset">How many bytes of the stored chunk to keep before the content.</param>
     public async Task<Refusal?> SaveUploadAsync(
@@ -95,8 +98,19 @@ public sealed class FileCopyService(ICopyChunkStore store, SealedValueService va
             return (null, Refusal.Create(ApiError.StaleAssignment, $"Step {request.StepNumber} is not transferring this file."));
         if (number > FileCopy.SummaryChunk || request.Content.Length > FileCopy.ChunkBytes)
             return (null, Refusal.Create(ApiError.FileTooLarge, "The chunk is beyond the size limit."));
-        return (null, await _chunks.SaveAsync(GetDownloadId(run), number, request.Content, cancellationToken));
+        var download = GetDownloadId(run);
+        // The summary is stored first, so that a crash between the two steps cannot go unnoticed.
+        var refusal = await _chunks.SaveAsync(download, number, request.Content, cancellationToken);
+        if (refusal is not null || number != FileCopy.SummaryChunk || await IsWholeAsync(download, request.Content, cancellationToken))
+            return (null, refusal);
+        await store.TryExpireAsync(download, cancellationToken);
+        return (null, Lost);
     }
+
+    /// <param name="summary">The file's hash and size.</param>
+    private async Task<bool> IsWholeAsync(StoredCopyId id, byte[] summary, CancellationToken cancellationToken) =>
+        long.TryParse(Encoding.ASCII.GetString(summary).Split(' ')[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var size)
+        && await store.GetSizeAsync(id, FileCopy.SummaryChunk, cancellationToken) == size + summary.Length;
 
     private static Refusal? CheckDownload(Actor actor, SessionView run)
     {

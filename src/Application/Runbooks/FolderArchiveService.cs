@@ -13,7 +13,7 @@ namespace Cavra.Actors.Application.Runbooks;
 /// Stores the archives of step folders, with one part in memory at a time. The list of parts is written last, so an interrupted upload
 /// leaves only unused parts, which expire.
 /// </summary>
-public sealed class FolderArchiveService(IInputFileStore files, IClusterFormat format)
+public sealed class FolderArchiveService(IInputFileStore files, IDatabaseDisk disk, IClusterFormat format)
 {
     /// <summary>Stores the archives of a commit. Returns the reason if one cannot be stored.</summary>
     public async Task<Refusal?> SaveCommitArchivesAsync(TenantId tenant, CommitContent content, CancellationToken cancellationToken)
@@ -33,7 +33,10 @@ public sealed class FolderArchiveService(IInputFileStore files, IClusterFormat f
         var stored = await files.RetainAndGetSizesAsync(tenant, digests, cancellationToken);
         foreach (var part in archive.Parts.Where(part => !stored.ContainsKey(part.Sha256)).DistinctBy(part => part.Sha256))
         {
-            if (!await files.TrySaveAsync(tenant, part.Sha256, await archive.ReadPartAsync(part, cancellationToken), cancellationToken))
+            var content = await archive.ReadPartAsync(part, cancellationToken);
+            if (!await disk.HasRoomAsync(content.Length, cancellationToken))
+                return IDatabaseDisk.Full;
+            if (!await files.TrySaveAsync(tenant, part.Sha256, content, cancellationToken))
                 return Refusal.Create(ApiError.FilesFull, "The tenant's file storage quota has been reached.");
         }
 

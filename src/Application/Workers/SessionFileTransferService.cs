@@ -6,7 +6,8 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.Application.Workers;
 
 /// <summary>Transfers a session's input files and artifacts between the store and the session's worker.</summary>
-public sealed class SessionFileTransferService(IInputFileStore inputFiles, IArtifactStore artifacts, ArtifactLimitSettings settings)
+public sealed class SessionFileTransferService(
+    IInputFileStore inputFiles, IArtifactStore artifacts, IDatabaseDisk disk, ArtifactLimitSettings settings)
 {
     private const string NotAssignedMessage = "The run is not assigned to this worker, or none of its steps has artifacts.";
 
@@ -42,18 +43,37 @@ public sealed class SessionFileTransferService(IInputFileStore inputFiles, IArti
         WorkerGrainClient client, SessionId session, KeptFileChunk chunk, CancellationToken cancellationToken)
     {
         if (!chunk.Content.IsEmpty)
-            return await artifacts.AppendChunkAsync(session, chunk.Sha256, client.Worker, chunk.Offset, chunk.Content, cancellationToken) is { } added
-                ? (added, null)
-                : (null, Refusal.Create(ApiError.NotFound, "The worker has not started an upload for this file."));
+            return await AppendAsync(client.Worker, session, chunk, cancellationToken);
         if (await client.FindTenantForArtifactsAsync(session) is not { } tenant)
             return (null, Refusal.Create(ApiError.NotFound, NotAssignedMessage));
         var file = new ArtifactId(tenant, session, chunk.Sha256);
         if (await artifacts.StartUploadAsync(file, chunk.Size, client.Worker, settings.Limits, cancellationToken) is not { } status)
             return (null, Refusal.Create(ApiError.FilesFull, $"There is not enough storage for an artifact of {chunk.Size} bytes."));
-        if (status.IsComplete || status.StoredBytes < chunk.Size) return (status, null);
+        if (status.IsComplete) return (status, null);
+        // The write-ahead log takes as much as the file, and keeps that space.
+        if (!await disk.HasRoomAsync(2 * (chunk.Size - status.StoredBytes), cancellationToken))
+            return await DiscardAsync(client.Worker, session, chunk, cancellationToken);
+        if (status.StoredBytes < chunk.Size) return (status, null);
         return await artifacts.CompleteUploadAsync(file, cancellationToken)
             ? (status with { IsComplete = true }, null)
             : (null, Refusal.Create(ApiError.DigestMismatch,
                 "The uploaded content does not match the declared SHA-256 digest and was discarded. Upload it again."));
+    }
+
+    private async Task<(ArtifactUploadStatus?, Refusal?)> AppendAsync(
+        WorkerId worker, SessionId session, KeptFileChunk chunk, CancellationToken cancellationToken)
+    {
+        if (!await disk.HasRoomAsync(chunk.Content.Length, cancellationToken))
+            return await DiscardAsync(worker, session, chunk, cancellationToken);
+        return await artifacts.AppendChunkAsync(session, chunk.Sha256, worker, chunk.Offset, chunk.Content, cancellationToken) is { } added
+            ? (added, null)
+            : (null, Refusal.Create(ApiError.NotFound, "The worker has not started an upload for this file."));
+    }
+
+    private async Task<(ArtifactUploadStatus?, Refusal?)> DiscardAsync(
+        WorkerId worker, SessionId session, KeptFileChunk chunk, CancellationToken cancellationToken)
+    {
+        await artifacts.DiscardUploadAsync(session, chunk.Sha256, worker, cancellationToken);
+        return (null, IDatabaseDisk.Full);
     }
 }

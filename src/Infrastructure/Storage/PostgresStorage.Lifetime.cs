@@ -51,7 +51,8 @@ public sealed partial class PostgresStorage
         ILoggerFactory loggerFactory,
         CancellationToken cancellationToken = default
     ) => MigrateAndOpenAsync(
-        cluster.OwnerConnectionString, role => (cluster.GetConnectionString(role), false), options, replay, time, loggerFactory, cancellationToken);
+        cluster.OwnerConnectionString, role => (cluster.GetConnectionString(role), false), options with { DatabaseDirectory = cluster.Home },
+        replay, time, loggerFactory, cancellationToken);
 
     /// <summary>Adds a callback that runs when a failover has lost commits, before the database is used again. It must not block.</summary>
     public void OnCommitsLost(Action callback) => _connections.Failover?.OnCommitsLost(callback);
@@ -62,6 +63,7 @@ public sealed partial class PostgresStorage
         if (_indexBuilder is not null) await _indexBuilder.DisposeAsync();
         if (_splitter is not null) await _splitter.DisposeAsync();
         await _cleaner.DisposeAsync();
+        await _abandonedFiles.DisposeAsync();
         await _planIndexer.DisposeAsync();
         await _groupCommit.DisposeAsync();
         await _sessionIds.ReleaseOnShutdownAsync();

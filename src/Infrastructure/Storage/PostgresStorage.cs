@@ -76,6 +76,7 @@ public sealed partial class PostgresStorage : IAsyncDisposable
     private readonly SemaphoreSlim _sessionIdLock = new(1, 1);
     private readonly SessionIdAllocator _sessionIds;
     private readonly ExpiredDataCleaner _cleaner;
+    private readonly AbandonedFileCleaner _abandonedFiles;
     private readonly PlanIndexer _planIndexer;
     private DatabaseServerLock? _serverLock;
     private BackgroundIndexBuilder? _indexBuilder;
@@ -121,10 +122,10 @@ public sealed partial class PostgresStorage : IAsyncDisposable
         InputFiles = new InputFileStore(Database, time);
         KeptFiles = new ArtifactStore(Database, time);
         CopyChunks = new CopyChunkStore(Database, time);
+        _abandonedFiles = new(Database, time);
+        Disk = new DatabaseDisk(Database, connections.Options.DatabaseDirectory, _abandonedFiles.Watch, time);
         SavedObjects = new SavedObjectStore(Database, SavedObjectStore.ObjectsTable);
         SqlResults = new SavedObjectStore(Database, SavedObjectStore.ResultsTable);
-        Retention = new RetentionStore(Database);
-        BreakGlass = new BreakGlassStore(Database);
         Notifications = new NotificationOutboxStore(Database);
         NotificationLog = new NotificationHistoryStore(Database, connections.Options.IdempotencyLifetime, time);
         CredentialLeases = new CredentialLedger(Database);
@@ -265,13 +266,15 @@ public sealed partial class PostgresStorage : IAsyncDisposable
 
     public ICopyChunkStore CopyChunks { get; }
 
+    public IDatabaseDisk Disk { get; }
+
     public ISavedObjectStore SavedObjects { get; }
 
     /// <summary>Manages archives, retention holds and deletion of old sessions.</summary>
-    public IRetentionStore Retention { get; }
+    public IRetentionStore Retention => field ??= new RetentionStore(Database);
 
     /// <summary>Stores break-glass requests for the break-glass grain.</summary>
-    public IBreakGlassStore BreakGlass { get; }
+    public IBreakGlassStore BreakGlass => field ??= new BreakGlassStore(Database);
 
     public IBreakGlassReader BreakGlassReader => (BreakGlassStore)BreakGlass;
 

@@ -53,6 +53,9 @@ public sealed record StorageOptions
     /// <summary>Where this server remembers its latest commits, to check them after a failover. Null if it hosts no grains.</summary>
     public string? WitnessDirectory { get; init; }
 
+    /// <summary>A directory on the database's disk, or null if that is unknown.</summary>
+    public string? DatabaseDirectory { get; init; }
+
     /// <summary>Whether an empty database is an error once <see cref="WitnessDirectory"/> shows that this server has used another.</summary>
     public bool KeepsInstallation { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Npgsql;
 
 namespace Cavra.Actors.SystemTests.Databases;
 
@@ -65,6 +66,43 @@ public sealed partial class SqlExportTests(DatabaseInstallationFixture fixture)
         (await db.FailAsync(@"\copy people TO missing/x.csv")).ShouldContain("does not exist");
         (await db.FailAsync(@"\copy people TO PROGRAM 'gzip'")).ShouldContain("only to a file");
         (await db.FailAsync(@"\copy people FROM x.csv")).ShouldContain("only export");
+    }
+
+    [Fact]
+    public async Task Copy_CancelledOrLostOnTheServer_Fails_AndLeavesNothingThere()
+    {
+        using var db = new DbaDatabase(fixture, null);
+        await db.CreateAsync("""
+            CREATE SEQUENCE gate;
+            CREATE FUNCTION pass() RETURNS int LANGUAGE plpgsql SECURITY DEFINER AS $$
+            BEGIN WHILE (SELECT last_value FROM gate) = 1 LOOP PERFORM pg_sleep(0.05); END LOOP; RETURN 1; END $$;
+            CREATE VIEW gated AS SELECT repeat('x', 999), CASE WHEN n = 3000 THEN pass() END FROM generate_series(1, 3000) n
+            """);
+        await using var server = NpgsqlDataSource.Create(fixture.Installation.Dev.Database);
+
+        var cancelled = await StartAsync();
+        await fixture.Client.CancelSessionAsync(cancelled);
+        await DatabaseInstallationFixture.Poller.UntilAsync(async () => !await HasChunksAsync("SELECT 1", cancelled));
+
+        var lost = await StartAsync();
+        await HasChunksAsync("DELETE", lost);
+        await db.AdministerAsync("SELECT setval('gate', 2)");
+        new SqlRun(await fixture.Client.WaitUntilSettledAsync(lost)).Summary.ShouldMention("lost ... nothing was exported");
+
+        async Task<long> StartAsync()
+        {
+            var submitted = await db.ReadAsync(@"\copy (SELECT * FROM gated) TO gated.csv", "--detach");
+            var id = long.Parse(RunRegex().Match(submitted).Groups["id"].Value, System.Globalization.CultureInfo.InvariantCulture);
+            await fixture.Client.ApproveStepAsync(id, 1);
+            await DatabaseInstallationFixture.Poller.UntilAsync(() => HasChunksAsync("SELECT 1", id));
+            return id;
+        }
+
+        async Task<bool> HasChunksAsync(string verb, long run)
+        {
+            await using var command = server.CreateCommand($"{verb} FROM copy_chunks WHERE copy_id LIKE 'download-{run}-%'");
+            return await command.ExecuteScalarAsync() is not null;
+        }
     }
 
     [Fact]

@@ -20,7 +20,8 @@ internal sealed class SessionEndpoints(
     SessionPageEndpoints pageEndpoints,
     SessionEventListHandler eventListHandler,
     EventSocketHandler socketHandler,
-    IInputFileStore inputFileStore
+    IInputFileStore inputFileStore,
+    IDatabaseDisk disk
 )
 {
     // Used only to generate OpenAPI body schemas, which do not depend on the caller.
@@ -56,7 +57,7 @@ internal sealed class SessionEndpoints(
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        new InputFileEndpoints(inputFileStore).Map(routes);
+        new InputFileEndpoints(inputFileStore, disk).Map(routes);
         routes.GetOrCreateEndpoints<FolderArchiveEndpoints>().Map(routes);
         var group = routes.MapGroup("/api/v1/executions").RequireAuthorization(AccessPolicies.Read);
         MapStartEndpoints(group);

@@ -9,7 +9,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Inputs;
 
 /// <summary>Handles <c>POST /api/v1/input-files</c>, which uploads a file for later use as a runbook input.</summary>
-internal sealed class InputFileEndpoints(IInputFileStore files)
+internal sealed class InputFileEndpoints(IInputFileStore files, IDatabaseDisk disk)
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes
@@ -36,7 +36,9 @@ internal sealed class InputFileEndpoints(IInputFileStore files)
             || await FileUploadReader.ReadOrWriteProblemAsync(context, InputFile.MaxBytes, ApiError.FileTooLarge) is not { } bytes)
             return;
         var digest = Convert.ToHexStringLower(SHA256.HashData(bytes));
-        if (await files.TrySaveAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, digest, bytes, context.RequestAborted))
+        if (!await disk.HasRoomAsync(bytes.Length, context.RequestAborted))
+            await ProblemResponseWriter.WriteAsync(context, IDatabaseDisk.Full);
+        else if (await files.TrySaveAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, digest, bytes, context.RequestAborted))
             await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status201Created, new InputFileAnswer(name, bytes.Length, digest));
         else
             await ProblemResponseWriter.WriteAsync(

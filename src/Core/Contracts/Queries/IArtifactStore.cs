@@ -31,6 +31,9 @@ public interface IArtifactStore
     /// </summary>
     Task<bool> CompleteUploadAsync(ArtifactId file, CancellationToken cancellationToken);
 
+    /// <summary>Deletes an unfinished upload. If a worker is given, it must be the one that sends the file.</summary>
+    Task DiscardUploadAsync(SessionId session, string sha256, WorkerId? worker, CancellationToken cancellationToken);
+
     /// <summary>Returns the size of a fully uploaded artifact, or null if it is missing or incomplete.</summary>
     Task<long?> GetSizeAsync(ArtifactId file, CancellationToken cancellationToken);
 

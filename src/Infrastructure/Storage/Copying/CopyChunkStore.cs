@@ -67,6 +67,7 @@ internal sealed class CopyChunkStore(DatabaseExecutor database, TimeProvider tim
             total += deleted;
         }
         while (deleted == DeleteBatchSize);
+        await database.ExecuteBatchAsync(cancellationToken, DatabaseExecutor.CreateCommand("SELECT shrink_copy_chunks()"));
         return total;
     }
 

@@ -97,6 +97,7 @@ internal sealed class ExpiredDataCleaner : IAsyncDisposable
             removed += await DeleteInBatchesAsync(
                 () => DatabaseExecutor.CreateCommand(sql, BatchSize, (now - _options.SavedCopyLifetime).UtcDateTime), cancellationToken);
         removed += await DeleteInBatchesAsync(() => DatabaseExecutor.CreateCommand(SlackStore.DeleteOldMessagesSql, BatchSize), cancellationToken);
+        await AbandonedFileCleaner.GiveUpAsync(_database, cancellationToken);
         removed += await new CopyChunkStore(_database, _time).DeleteExpiredAsync(cancellationToken);
         removed += await new ArtifactStore(_database, _time).DeleteExpiredAsync(_options.ArtifactLifetime, cancellationToken);
         return removed + await DeleteInBatchesAsync(

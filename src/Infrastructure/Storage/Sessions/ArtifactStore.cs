@@ -43,11 +43,9 @@ internal sealed class ArtifactStore(DatabaseExecutor database, TimeProvider time
         """;
 
     private const string MarkCompleteSql = "UPDATE kept_files SET is_whole = true WHERE session_id = $1 AND sha256 = $2 AND stored = size";
-    private const string DeleteIncompleteFileSql = "DELETE FROM kept_files WHERE session_id = $1 AND sha256 = $2 AND NOT is_whole";
 
-    private static readonly string DeleteFileChunksSql = $"""
-        DELETE FROM kept_file_pieces WHERE session_id = $1 AND sha256 = $2 AND at = ANY (ARRAY(
-            SELECT at FROM kept_file_pieces WHERE session_id = $1 AND sha256 = $2 LIMIT {ChunkDeleteBatchSize}))
+    private const string GiveUpFileSql = """
+        UPDATE kept_files SET began_at = '-infinity' WHERE session_id = $1 AND sha256 = $2 AND worker_id = coalesce($3, worker_id) AND NOT is_whole
         """;
 
     // Longer than any worker keeps trying to upload a file.
@@ -80,7 +78,12 @@ internal sealed class ArtifactStore(DatabaseExecutor database, TimeProvider time
         var now = time.GetUtcNow();
         if (lifetime is { } maxAge)
             await database.ExecuteBatchAsync(cancellationToken, DatabaseExecutor.CreateCommand(MarkExpiredSql, (now - maxAge).UtcDateTime));
-        var cutoff = (now - IncompleteUploadLifetime).UtcDateTime;
+        return await DeleteUnfinishedAsync((now - IncompleteUploadLifetime).UtcDateTime, cancellationToken);
+    }
+
+    /// <summary>Deletes the uploads that began before the cutoff, and those that were given up.</summary>
+    internal async Task<int> DeleteUnfinishedAsync(DateTime cutoff, CancellationToken cancellationToken)
+    {
         while (await database.ExecuteBatchAsync(
             cancellationToken, DatabaseExecutor.CreateCommand(DeleteExpiredChunksSql, cutoff)) == ChunkDeleteBatchSize)
         {
@@ -121,14 +124,14 @@ internal sealed class ArtifactStore(DatabaseExecutor database, TimeProvider time
         if (digestMatches)
             return await database.ExecuteBatchAsync(
                 cancellationToken, DatabaseExecutor.CreateCommand(MarkCompleteSql, file.Session.Value, file.Sha256)) > 0;
-        while (await database.ExecuteBatchAsync(
-            cancellationToken, DatabaseExecutor.CreateCommand(DeleteFileChunksSql, file.Session.Value, file.Sha256)) == ChunkDeleteBatchSize)
-        {
-            // Each batch is deleted in its own transaction.
-        }
-
-        await database.ExecuteBatchAsync(cancellationToken, DatabaseExecutor.CreateCommand(DeleteIncompleteFileSql, file.Session.Value, file.Sha256));
+        await DiscardUploadAsync(file.Session, file.Sha256, worker: null, cancellationToken);
         return false;
+    }
+
+    public async Task DiscardUploadAsync(SessionId session, string sha256, WorkerId? worker, CancellationToken cancellationToken)
+    {
+        await database.ExecuteBatchAsync(cancellationToken, DatabaseExecutor.CreateCommand(GiveUpFileSql, session.Value, sha256, worker?.Value));
+        await DeleteUnfinishedAsync(DateTime.UnixEpoch, cancellationToken);
     }
 
     public Task<long?> GetSizeAsync(ArtifactId file, CancellationToken cancellationToken) => database.QueryAsTenantAsync(

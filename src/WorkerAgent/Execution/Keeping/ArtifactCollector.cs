@@ -52,6 +52,7 @@ internal sealed class ArtifactCollector(RemoteArtifactReader remote)
             var (files, problem) = host is null ? (WorkFolderScanner.FindArtifacts(step.WorkFolder, uploader.Patterns), null)
                 : await remote.ListArtifactsAsync(step, host, cancellationToken);
             problem ??= WorkFolderScanner.ValidateArtifacts(files) ?? await uploader.CheckQuotaAsync(files, cancellationToken);
+            problem ??= host is null ? null : uploader.CheckStagingRoom(files);
             if (problem is null && host is not null)
             {
                 copies.AddRange(files.Select(file => file with { Path = uploader.CreateStagingPath() }));

@@ -17,6 +17,8 @@ namespace Cavra.Actors.WorkerAgent.Execution.Keeping;
 internal sealed class ArtifactUploader(
     IOrchestratorClient server, SessionId session, ImmutableArray<string> patterns, string stagingFolder, TimeProvider time)
 {
+    private const long ReservedBytes = 64 << 20;
+
     // Matches how long a worker may be disconnected from the orchestrator before its sessions are permanently abandoned.
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(250);
@@ -55,6 +57,18 @@ internal sealed class ArtifactUploader(
         foreach (var (file, artifact) in files.Zip(artifacts))
             await UploadFileAsync(file, artifact, cancellationToken);
         return (artifacts.MoveToImmutable(), null);
+    }
+
+    /// <summary>Returns an error message if copies of a host's files would fill the worker's disk, which can also be the server's.</summary>
+    internal string? CheckStagingRoom(IReadOnlyCollection<PendingArtifact> files)
+    {
+        var size = files.Sum(file => (double)file.Size);
+        if (size < KeptFile.ChunkBytes)
+            return null;
+        var drive = new DriveInfo(Path.GetDirectoryName(CreateStagingPath())!);
+        return drive.TotalSize == 0 || drive.AvailableFreeSpace - size >= ReservedBytes
+            ? null
+            : $"the worker's disk has too little free space for {FormatSize((long)size)} of artifacts";
     }
 
     /// <summary>Returns a unique staging path for a file downloaded from a host.</summary>

@@ -14,7 +14,6 @@ namespace Cavra.Actors.WorkerAgent.Hosts.Copying;
 internal sealed class DownloadReceiver(CommandInvocation invocation, TimeProvider time)
 {
     private readonly TransferReporter _reporter = new(invocation, time);
-    private string? _sha256;
     private string? _problem;
     private long? _announcedSize;
 
@@ -24,10 +23,21 @@ internal sealed class DownloadReceiver(CommandInvocation invocation, TimeProvide
         if (invocation.Step.Planned is { Cluster: null, AllHosts.Length: not 1 })
             return StepExecutionResult.CreateNotRun(StepReason.ExpectationFailed, "a download needs exactly one host");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var result = await run(invocation with { CaptureOutput = output => ReceiveAsync(output, stop) }, stop.Token);
+        using var writer = new DownloadWriter(invocation.Step.CopyChunks!, _reporter);
+        var result = await run(invocation with { CaptureOutput = output => ReceiveAsync(output, writer, stop) }, stop.Token);
         // A log can grow while it is copied.
         if (result.Outcome == StepOutcome.Succeeded && IsFromPod && !(_reporter.Bytes >= _announcedSize))
             _problem ??= "the transfer was interrupted, or the file has shrunk";
+
+        try
+        {
+            if (_problem is null && result.Outcome == StepOutcome.Succeeded)
+                return result with { StdoutTail = await _reporter.CompleteAsync(await writer.CompleteAsync(stop.Token)) };
+        }
+        catch (Exception error) when (error is OrchestratorClientException or OperationCanceledException)
+        {
+            _problem = Describe(error);
+        }
 
         if (_problem is not null)
         {
@@ -35,28 +45,29 @@ internal sealed class DownloadReceiver(CommandInvocation invocation, TimeProvide
             return result with { Outcome = StepOutcome.Failed, Reason = reason, ExitCode = null, Detail = _problem };
         }
 
-        return result.Outcome == StepOutcome.Succeeded ? result with { StdoutTail = await _reporter.CompleteAsync(_sha256!) } : result;
+        return result;
     }
+
+    private static string Describe(Exception error) => $"the file was not downloaded: {error.Message}";
 
     private bool IsFromPod => invocation.Step.Planned!.Copy!.Pod is not null;
 
-    private async Task ReceiveAsync(Stream output, CancellationTokenSource stop)
+    private async Task ReceiveAsync(Stream output, DownloadWriter writer, CancellationTokenSource stop)
     {
         try
         {
             if (IsFromPod && (_announcedSize = await PodCopyScript.ReadSizeAsync(output, stop.Token)) > FileCopy.MaxBytes)
                 throw new OrchestratorClientException(ApiError.FileTooLarge, "it is larger than 1 GiB. Compress or split it");
 
-            using var writer = new DownloadWriter(invocation.Step.CopyChunks!, _reporter);
             await writer.CopyFromAsync(output, stop.Token);
-            _sha256 = await writer.CompleteAsync(stop.Token);
+            await writer.FlushAsync(stop.Token);
             // The exit code travels on the other stream, and can arrive although the connection is lost before the last content.
             if (output is RemoteOutputStream { HasStarted: true, IsPastEndMark: false })
                 _problem = "the transfer was interrupted";
         }
         catch (Exception error) when (error is OrchestratorClientException or OperationCanceledException)
         {
-            _problem = $"the file was not downloaded: {error.Message}";
+            _problem = Describe(error);
             await stop.CancelAsync();
             await output.CopyToAsync(Stream.Null, CancellationToken.None);
         }

@@ -42,13 +42,17 @@ internal sealed class DownloadWriter(SavedObjectClient server, TransferReporter 
         }
     }
 
-    /// <summary>Returns the SHA-256 hash. The server hands out what is stored only if the step succeeds.</summary>
-    internal async Task<string> CompleteAsync(CancellationToken cancellationToken)
+    internal async Task FlushAsync(CancellationToken cancellationToken)
     {
         if (_length > 0)
             await SendChunkAsync(cancellationToken);
         await Task.WhenAll(_saving);
+    }
 
+    /// <summary>Returns the SHA-256 hash. Call it only if the step succeeds, because the server deletes a download that is not completed.</summary>
+    internal async Task<string> CompleteAsync(CancellationToken cancellationToken)
+    {
+        await FlushAsync(cancellationToken);
         var sha256 = Convert.ToHexStringLower(_hash.GetHashAndReset());
         var summary = FormattableString.Invariant($"{sha256} {reporter.Bytes}");
         await server.SaveChunkAsync(FileCopy.SummaryChunk, Encoding.ASCII.GetBytes(summary), cancellationToken);
