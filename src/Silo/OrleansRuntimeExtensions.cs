@@ -56,6 +56,7 @@ internal static class OrleansRuntimeExtensions
         // Register after Orleans' providers: the last one to set a property wins.
         silo.Services.AddSingleton<Orleans.Metadata.IGrainPropertiesProvider, ReleasedGrainNameProvider>();
         silo.Services.AddSingleton<GrainReloader>().AddSingleton<IConfigureGrainContextProvider>(s => s.GetRequiredService<GrainReloader>());
+        silo.Configure<SiloMessagingOptions>(o => o.CancelRequestOnTimeout = true);
         silo.Configure<GrainDirectoryOptions>(o => o.CacheSize = MaxCachedGrainLocations);
         if (cluster.IsShared)
         {
@@ -118,6 +119,7 @@ internal static class OrleansRuntimeExtensions
         // Refresh the gateway list often, so that a client finds another gateway quickly when its silo is killed.
         client.Configure<GatewayOptions>(o => o.GatewayListRefreshPeriod = cluster.DeadSiloTimeout);
         client.Configure<ClientMessagingOptions>(o => o.ResponseTimeout = ClientResponseTimeout);
+        client.Configure<ClientMessagingOptions>(o => o.CancelRequestOnTimeout = true);
         if (cluster.Tls is { } tls) client.UseTls(LoadAndRegisterCertificates(client.Services, tls).ConfigureMutualTls);
         client.AddEventStreams();
         client.UseConnectionRetryFilter<SiloConnectionRetryFilter>();

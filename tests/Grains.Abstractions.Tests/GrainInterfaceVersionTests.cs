@@ -1,3 +1,4 @@
+using System.Reflection;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Documents;
 using Orleans.CodeGeneration;
@@ -37,6 +38,10 @@ public sealed class GrainInterfaceVersionTests
         type.GetCustomAttributes(typeof(VersionAttribute), inherit: false).Cast<VersionAttribute>().SingleOrDefault()?.Version ?? 0;
 
     private static string FormatMethodSignatures(Type type) => string.Join(", ", type.GetMethods()
-        .Select(m => $"{m.GetWireName()}({string.Join(", ", m.GetParameters().Select(p => p.ParameterType.Name))})")
+        .Select(m => $"{m.GetWireName()}({string.Join(", ", ListSentTypes(m))})")
         .Order(StringComparer.Ordinal));
+
+    /// <summary>Orleans does not serialize a cancellation token, so adding one does not change the message.</summary>
+    private static IEnumerable<string> ListSentTypes(MethodInfo method) =>
+        method.GetParameters().Select(p => p.ParameterType.Name).Where(name => name != nameof(CancellationToken));
 }

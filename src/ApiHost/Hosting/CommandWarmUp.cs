@@ -51,7 +51,7 @@ internal sealed class CommandWarmUp(
             Command = SampleReadPlanner.Command,
         };
         // The host is unknown, so planning ends before it could consult an external policy engine or change record.
-        await grains.PlanSessionAsync(request, format);
+        await grains.PlanSessionAsync(request, format, cancellationToken);
         return view;
     }
 }

@@ -59,7 +59,7 @@ public sealed class StandingGrantMatcher(
         if (others.IsEmpty || !uncovered.All(hosts.Contains) || !found.Grant.IsInForce(time.GetUtcNow())) return null;
 
         var covered = start with { Request = start.Request with { SkippedHosts = uncovered } };
-        var narrowed = await grains.PlanSessionAsync(covered.Request, format);
+        var narrowed = await grains.PlanSessionAsync(covered.Request, format, cancellationToken);
         if (!narrowed.Problems.IsEmpty || await FindAsync(covered, narrowed, cancellationToken) is not { IsCovering: true }) return null;
         // A ticket has one active run, so the same hosts ask only once at a time.
         var subject = Encoding.UTF8.GetBytes(string.Join(' ', [found.Grant.GrantId, planned.Definition?.InputsDigest, .. uncovered]));

@@ -26,7 +26,7 @@ public sealed class SessionStarter(
     public async Task<SessionStartResult> StartSessionAsync(SessionStartRequest startRequest, CancellationToken cancellationToken = default)
     {
         var request = accounts.LimitInference(startRequest.Request with { Origin = startRequest.Origin });
-        var planned = startRequest.Planned ?? await grains.PlanSessionAsync(request, format);
+        var planned = startRequest.Planned ?? await grains.PlanSessionAsync(request, format, cancellationToken);
         if (planned.Plan is not null) request = request.WithTicketFor(planned.Plan.Environment);
         var scopeRefusal = accounts.CheckScope(request, planned.Plan);
         if (scopeRefusal is not null) return new() { Refusal = scopeRefusal };

@@ -48,5 +48,5 @@ public interface IRunbookCatalog : IGrainWithStringKey
     /// </summary>
     /// <remarks>Interleaves, because a large plan can take seconds and must not delay the tenant's other requests.</remarks>
     [Alias("Plan"), AlwaysInterleave]
-    Task<PlanReply> PlanSessionAsync(PlanRequest request);
+    Task<PlanReply> PlanSessionAsync(PlanRequest request, CancellationToken cancellationToken = default);
 }

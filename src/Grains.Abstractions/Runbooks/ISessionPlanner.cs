@@ -10,7 +10,7 @@ public interface ISessionPlanner : IGrainWithStringKey
 {
     /// <summary>Same as <see cref="IRunbookCatalog.PlanSessionAsync"/>, except that drafts are not supported.</summary>
     [Alias("Plan"), AnyGateway]
-    Task<PlanReply> PlanSessionAsync(PlanRequest request);
+    Task<PlanReply> PlanSessionAsync(PlanRequest request, CancellationToken cancellationToken = default);
 }
 
 /// <summary>Selects the grain that plans a request.</summary>
@@ -20,7 +20,8 @@ public static class SessionPlannerExtensions
     /// Plans a run on any silo. The catalog plans drafts, which can use all of its runbooks. It also plans every request during a rolling
     /// upgrade, because silos of the previous release have no planner.
     /// </summary>
-    public static async Task<PlanReply> PlanSessionAsync(this IGrainFactory grains, PlanRequest request, IClusterFormat format)
+    public static async Task<PlanReply> PlanSessionAsync(
+        this IGrainFactory grains, PlanRequest request, IClusterFormat format, CancellationToken cancellationToken = default)
     {
         // A silo of the previous release would start the run at once.
         if (request.Origin?.Window is not null && !format.Supports(FormatFeature.RunWindows))
@@ -33,7 +34,7 @@ public static class SessionPlannerExtensions
             return new() { Problems = [Refusal.Create(ApiError.TicketRequired, Detail)] };
         }
 
-        var reply = await SendAsync(grains, request, format);
+        var reply = await SendAsync(grains, request, format, cancellationToken);
         if (request is not { DerivesProfile: true, Environment: { } environment }
             || (reply.Plan is { } plan ? plan.Environment == environment : reply.Problems[0].Code != ApiError.EnvironmentProfileNotDerivable))
             return reply;
@@ -45,11 +46,11 @@ public static class SessionPlannerExtensions
             TargetEnvironment.Staging => EnvironmentProfile.StagingStandard,
             _ => EnvironmentProfile.DevFlex,
         };
-        return await SendAsync(grains, request with { DerivesProfile = false, EnvironmentProfile = profile }, format);
+        return await SendAsync(grains, request with { DerivesProfile = false, EnvironmentProfile = profile }, format, cancellationToken);
     }
 
-    private static Task<PlanReply> SendAsync(IGrainFactory grains, PlanRequest request, IClusterFormat format) =>
+    private static Task<PlanReply> SendAsync(IGrainFactory grains, PlanRequest request, IClusterFormat format, CancellationToken cancellationToken) =>
         request.Draft is null && format.Supports(FormatFeature.PlannerGrain)
-            ? grains.GetGrain<ISessionPlanner>(request.Actor.Tenant.Value).PlanSessionAsync(request)
-            : grains.GetGrain<IRunbookCatalog>(request.Actor.Tenant.Value).PlanSessionAsync(request);
+            ? grains.GetGrain<ISessionPlanner>(request.Actor.Tenant.Value).PlanSessionAsync(request, cancellationToken)
+            : grains.GetGrain<IRunbookCatalog>(request.Actor.Tenant.Value).PlanSessionAsync(request, cancellationToken);
 }

@@ -34,8 +34,9 @@ internal sealed partial class RunbookCatalogGrain
             ? new(RegistryStamp, RunbookVersionKey.FromDocument(document), includeDocument ? document : null, null)
             : new(RegistryStamp, null, null, refusal));
 
-    public async Task<PlanReply> PlanSessionAsync(PlanRequest request)
+    public async Task<PlanReply> PlanSessionAsync(PlanRequest request, CancellationToken cancellationToken = default)
     {
+        using var scope = new PlanningScope(cancellationToken);
         if (request.Command is not null) return await Planner.PlanCommandAsync(request, RegistryStamp);
         var (entry, refusal) = request.Draft is { } draft
             ? await LoadDraftAsync(draft, request.RunbookId)

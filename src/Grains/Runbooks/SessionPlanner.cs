@@ -102,9 +102,12 @@ internal sealed partial class SessionPlanner(
         // Only several commands can take long to arrange.
         var arranged = typed.Then.IsDefaultOrEmpty ? scope.Arrange(typed) : await threads.RunAsync(tenant, () => scope.Arrange(typed));
         request = request with { Command = arranged };
-        var runbook = AdHocRunbookBuilder.BuildRunbook(arranged, out var invalid, format.Level);
+        var isLong = arranged.GetAllCommands().Sum(command => command.Text.Length) > AdHocCommand.MaxTextLength;
+        var (runbook, invalid) = isLong ? await threads.RunAsync(tenant, Build) : Build();
         if (runbook is null) return new() { Problems = [invalid!] };
         return await PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(runbook, request.Command!.Text, time.GetUtcNow())!, registryStamp);
+
+        (Runbook?, Refusal?) Build() => (AdHocRunbookBuilder.BuildRunbook(arranged, out var refusal, format.Level), refusal);
     }
 
     private async Task<PlanReply> PlanWithOpenInputsAsync(PlanRequest request, CatalogEntry entry, string registryStamp)
@@ -228,7 +231,7 @@ internal sealed partial class SessionPlanner(
     /// <param name="cache">The plan cache, or null if the plan must not be cached.</param>
     private async Task<CompiledPlan> CompilePlanAsync(CompileRequest compileRequest, PlanRequest request, PlanCache? cache)
     {
-        var compiled = await (cache?.GetOrCompileAsync(compileRequest, RunCompilerAsync) ?? RunCompilerAsync(compileRequest));
+        var compiled = await (cache?.GetOrCompileAsync(compileRequest, RunSharedCompilerAsync) ?? RunCompilerAsync(compileRequest));
         if (request.Shadow || compiled.Plan is null || compiled.Problems.Any(p => p.Code == ApiError.ConditionTooCostly)) return compiled;
         if (secondEvaluator.IsConfigured)
         {
@@ -330,6 +333,13 @@ internal sealed partial class SessionPlanner(
     }
 
     private Task<CompiledPlan> RunCompilerAsync(CompileRequest request) => threads.RunAsync(tenant, () => PlanCompiler.Compile(request));
+
+    /// <summary>Other requests can wait for a cached plan, so it is finished even if its first caller has gone.</summary>
+    private async Task<CompiledPlan> RunSharedCompilerAsync(CompileRequest request)
+    {
+        using var scope = new PlanningScope(CancellationToken.None);
+        return await RunCompilerAsync(request);
+    }
 
     private async Task<IReadOnlyDictionary<string, long>> GetInputFileSizesAsync(Runbook runbook, PlanRequest request)
     {

@@ -21,8 +21,9 @@ internal sealed class SessionPlannerGrain : Grain, ISessionPlanner
 
     private IPlanSource Catalog => field ??= GrainFactory.GetGrain<IPlanSource>(this.GetPrimaryKeyString());
 
-    public async Task<PlanReply> PlanSessionAsync(PlanRequest request)
+    public async Task<PlanReply> PlanSessionAsync(PlanRequest request, CancellationToken cancellationToken = default)
     {
+        using var scope = new PlanningScope(cancellationToken);
         if (request.Draft is not null) throw new ArgumentException("Only the runbook catalog can plan a draft.", nameof(request));
         if (request.Undo is not null)
             return await Planner.PlanUndoAsync(request, await Catalog.GetRegistryStampAsync());

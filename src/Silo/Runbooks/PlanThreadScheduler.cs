@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.Grains.Runbooks;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Silo.Runbooks;
 
@@ -21,7 +22,7 @@ internal sealed class PlanThreadScheduler : IPlanThreads
     public async Task<T> RunAsync<T>(TenantId tenant, Func<T> work)
     {
         var slots = _tenantSlots.GetOrAdd(tenant, static _ => new(MaxThreadsPerTenant));
-        if (!await slots.WaitAsync(QueueTimeout))
+        if (!await slots.WaitAsync(QueueTimeout, PlanningScope.Cancellation))
             throw new TimeoutException($"Tenant {tenant} has reached the limit of {MaxThreadsPerTenant} concurrent plan evaluations. Try again.");
         try
         {

@@ -45,4 +45,41 @@ public sealed class ConcurrentPlanTests(ApiFixture api)
 
         (await pendingPlan).Plan.ShouldNotBeNull();
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task PlanSession_CallerHasGone_Stops(bool usesCatalog)
+    {
+        var tenant = api.CreateTenant();
+        var (services, tenantId) = (tenant.Host.Api.Services, new TenantId(tenant.Name));
+        var grains = services.GetRequiredService<IGrainFactory>();
+        var request = new PlanRequest
+        {
+            Actor = new Actor { Subject = "otto", Tenant = tenantId, Roles = ["operator"] },
+            TicketId = "INC-1",
+            Command = new("uptime"),
+            EnvironmentProfile = EnvironmentProfile.DevFlex,
+        };
+        using var release = new ManualResetEventSlim();
+        using var caller = new CancellationTokenSource();
+        var threads = services.GetRequiredService<IPlanThreads>();
+        var blockingTasks = Enumerable.Range(0, Silo.Runbooks.PlanThreadScheduler.MaxThreadsPerTenant)
+            .Select(_ => threads.RunAsync(tenantId, () => release.Wait(TestApiServer.WaitTimeout))).ToList();
+        try
+        {
+            var pending = usesCatalog
+                ? grains.GetGrain<IRunbookCatalog>(tenant.Name).PlanSessionAsync(request, caller.Token)
+                : grains.GetGrain<ISessionPlanner>(tenant.Name).PlanSessionAsync(request, caller.Token);
+            await tenant.SaveHarmlessRunbookAsync();
+            await caller.CancelAsync();
+
+            await Should.ThrowAsync<OperationCanceledException>(pending);
+        }
+        finally
+        {
+            release.Set();
+            await Task.WhenAll(blockingTasks);
+        }
+    }
 }

@@ -168,7 +168,7 @@ internal sealed class ThrowingAccountDirectory : IAccountDirectory
 
 internal sealed class CatalogStandIn(CatalogPlanScript script) : Grain, IRunbookCatalog, ISessionPlanner
 {
-    public Task<PlanReply> PlanSessionAsync(PlanRequest request)
+    public Task<PlanReply> PlanSessionAsync(PlanRequest request, CancellationToken cancellationToken = default)
     {
         script.LastRequest = request;
         return Task.FromResult(script.Refusal is { } refusal ? new PlanReply { Problems = [refusal] } : new PlanReply { Plan = Steps(1) });

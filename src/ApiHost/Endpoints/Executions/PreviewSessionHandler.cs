@@ -58,7 +58,7 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
     public async Task<ApiResult<PreviewSheet>> BuildPreviewAsync(HttpContext context, PlanRequest request, bool requireReadOnly)
     {
         var actor = request.Actor;
-        var reply = await grains.PlanSessionAsync(accountLimits.LimitInference(request), format);
+        var reply = await grains.PlanSessionAsync(accountLimits.LimitInference(request), format, context.RequestAborted);
         if (reply.Plan is not null) request = request.WithTicketFor(reply.Plan.Environment);
         if (accountLimits.CheckScope(request, reply.Plan) is { } refusal) return refusal;
 

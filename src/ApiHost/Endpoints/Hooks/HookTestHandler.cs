@@ -64,7 +64,7 @@ internal sealed class HookTestHandler(HookDeliveryHandler deliveryHandler, IGrai
             InputsJson = sessionRequest.InputsJson,
         };
         request = request with { SecretOwner = request.Actor.Subject };
-        var reply = await grains.GetGrain<IRunbookCatalog>(hook.Tenant.Value).PlanSessionAsync(request);
+        var reply = await grains.GetGrain<IRunbookCatalog>(hook.Tenant.Value).PlanSessionAsync(request, cancellationToken);
         var hasBreakGlass = await SessionStarter.FindBreakGlassOverrideAsync(grains, request, reply) is not null;
         result = result with
         {

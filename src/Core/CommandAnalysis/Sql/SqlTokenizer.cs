@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.CommandAnalysis.Sql;
 
@@ -7,6 +8,8 @@ namespace Cavra.Actors.CommandAnalysis.Sql;
 /// </summary>
 internal sealed class SqlTokenizer
 {
+    private const int LongTextLength = 16 * 1024;
+
     // PostgreSQL truncates longer identifiers, so two different names could mean the same thing.
     private const int MaxNameBytes = 63;
     private const string PostgresOperatorCharacters = "+-*/<>=~!@#%^&|`?";
@@ -33,6 +36,15 @@ internal sealed class SqlTokenizer
     private bool IsMySql => _dialect == SqlDialect.MySql;
 
     public static SqlTokenizeResult Tokenize(string text, SqlDialect dialect)
+    {
+        // A short text can belong to a static initializer, which must never be cancelled.
+        if (text.Length < LongTextLength)
+            return ReadTokens(text, dialect);
+        PlanningScope.Cancellation.ThrowIfCancellationRequested();
+        return PlanningScope.GetOrCompute((text, dialect), () => ReadTokens(text, dialect));
+    }
+
+    private static SqlTokenizeResult ReadTokens(string text, SqlDialect dialect)
     {
         var tokenizer = new SqlTokenizer(text, dialect) { _isUnusual = HasControlCharacters(text), _mayMisleadClient = DependsOnEncoding(text) };
         var ranges = new List<Range>();

@@ -3,6 +3,7 @@ using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -105,6 +106,7 @@ public sealed class PlanCompiler
         var planner = new StepPlanner(_request, _inputs);
         foreach (var (phase, written) in _request.Runbook.EnumerateAllSteps())
         {
+            PlanningScope.Cancellation.ThrowIfCancellationRequested();
             var (planned, step) = planner.PlanStep(_steps.Count + 1, phase, written);
             _steps.Add((_interner.InternStep(planned), step));
         }
@@ -120,8 +122,11 @@ public sealed class PlanCompiler
         _steps = [.. RepeatedStepMerger.MarkRepeatedSteps(_steps.Select(entry => (Decide(entry.Planned, entry.Step), entry.Step)))];
         return decider;
 
-        PlannedStep Decide(PlannedStep planned, RunbookStep step) =>
-            _interner.InternStep(decider.Decide(planner.Binder.AddSavedNames(planned), step));
+        PlannedStep Decide(PlannedStep planned, RunbookStep step)
+        {
+            PlanningScope.Cancellation.ThrowIfCancellationRequested();
+            return _interner.InternStep(decider.Decide(planner.Binder.AddSavedNames(planned), step));
+        }
     }
 
     private void Validate(StepBinder binder, WavePlanner waves, StepDecider decider)
