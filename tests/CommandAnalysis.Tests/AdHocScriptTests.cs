@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.AdHoc;
@@ -107,6 +108,39 @@ public sealed class AdHocScriptTests
     [InlineData("df |& sort", "#!/usr/bin/env bash\nset -eu\ndf |& sort")]
     public void BuildRunbook_ClusterWithOlderWorker_RequiresBashOnlyForItsSyntax(string text, string script) =>
         BuildCommand(text, FormatLevel.Eighth).Argv.ShouldBe([script]);
+
+    [Theory]
+    [InlineData("grep '<port>' server.xml", null)]
+    [InlineData("sed -i 's|<port>80</port>|<port>81</port>|' server.xml", null)]
+    [InlineData("echo \"<h1>It's down</h1>\" >index.html", null)]
+    [InlineData("echo \"$(grep \"<port>\" server.xml)\"", null)]
+    [InlineData(@"grep $'it\'s <b>' a", null)]
+    [InlineData(@"grep \<port\> a # <why>", null)]
+    [InlineData("cat >a <<EOF\n<port>80</port>\nEOF", null)]
+    [InlineData("#!/usr/bin/env node\nconsole.log(a <b> c)", null)]
+    [InlineData("kubectl logs <pod>", "<pod>")]
+    [InlineData("grep '<port>' <file> | wc -l", "<file>")]
+    [InlineData("echo \"$(cat /srv/<name>/a)\"", "<name>")]
+    [InlineData("cat >a <<EOF\n<b>\nEOF\nrm <old>", "<old>")]
+    public void BuildRunbook_WordInAngleBrackets_IsAPlaceholderOnlyOutsideQuotes(string text, string? placeholder)
+    {
+        AdHocRunbookBuilder.BuildRunbook(new(text) { Hosts = ["web-1"] }, out var refusal);
+
+        (refusal?.Errors["command"][0].Split(' ')[0]).ShouldBe(placeholder, refusal?.Detail);
+    }
+
+    [Fact]
+    public void Tokenize_LongSqlWhilePlanning_IsReadOnce_AndStopsWhenTheCallerHasGone()
+    {
+        var sql = $"SELECT {string.Join(',', Enumerable.Range(0, 9000))}";
+        using var caller = new CancellationTokenSource();
+        using var scope = new Runbooks.PlanningScope(caller.Token);
+        SqlTokenizeResult Tokenize() => SqlTokenizer.Tokenize(sql + " ", SqlDialect.Postgres);
+
+        Tokenize().ShouldBeSameAs(Tokenize());
+        caller.Cancel();
+        Should.Throw<OperationCanceledException>(Tokenize);
+    }
 
     private static StepCommand BuildCommand(string text, int formatLevel = FormatLevel.Newest) =>
         AdHocRunbookBuilder.BuildRunbook(new(text) { Hosts = ["web-1"] }, out var refusal, formatLevel)

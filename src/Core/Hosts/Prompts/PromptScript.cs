@@ -36,8 +36,6 @@ public static partial class PromptScript
     /// <summary>Removes comments and the text in which the shell expands nothing.</summary>
     public static string RemoveLiterals(string text) => LiteralRegex.Replace(text, match => match.Groups["kept"].Value);
 
-    internal static string RemoveQuoted(string text) => LiteralRegex.Replace(text, "");
-
     internal static string GetFirstCommand(string text) => RemoveLiterals(text).Split([";", "\n", "&&", "||", "& "], 2, StringSplitOptions.None)[0];
 
     /// <summary>Returns the bare text as a bash script, for analysis.</summary>

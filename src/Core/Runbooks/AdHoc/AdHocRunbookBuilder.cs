@@ -33,11 +33,12 @@ public static class AdHocRunbookBuilder
         refusal = null;
         // Reject angle-bracket placeholders, which a shell would parse as two redirections.
         var placeholder = command.Database is not null ? null : command.Block is null
-            ? MarkdownPlaceholderParser.FindSingleWord(string.Join('\n', command.GetAllCommands().Select(ToSearchedText)))
+            ? command.GetAllCommands().Where(each => each.Database is null)
+                .Select(each => NotebookPlaceholders.FindUnquotedWord(ToValidatedText(each.Text))).FirstOrDefault(found => found is not null)
             : NotebookPlaceholders.FindUnfilled(command.Text) ?? NotebookPlaceholders.FindUnfilled(command.Rollback ?? "");
         if (placeholder is not null)
             return FailValidation("command",
-                $"{placeholder} is a placeholder. Replace it with a value. If you meant a redirection, add a space after the operator.", out refusal);
+                $"{placeholder} is a placeholder. Replace it with a value. If it is text, quote it. If it is a redirection, add a space after the operator.", out refusal);
         if (command.GetAllCommands().Any(each => each is { Copy.NeedsCluster: true, Cluster: null }))
             return FailValidation("cluster", "is required to copy a pod's file or to save a Secret", out refusal);
 
@@ -102,10 +103,6 @@ public static class AdHocRunbookBuilder
 
     /// <summary>An edit's label stands in for it, because the lines of a file are neither shell code nor templates.</summary>
     private static string ToValidatedText(string text) => FileEditCommand.Parse(text)?.Label ?? text;
-
-    /// <summary>At a prompt and in a wrapped command, a quoted tag such as <c>&lt;h1&gt;</c> is text.</summary>
-    private static string ToSearchedText(AdHocCommand command) =>
-        command is { Shell: null, IsWrapped: false } ? ToValidatedText(command.Text) : PromptScript.RemoveQuoted(ToValidatedText(command.Text));
 
     private static RunbookStep MarkRollback(RunbookStep step, AdHocCommand command)
     {

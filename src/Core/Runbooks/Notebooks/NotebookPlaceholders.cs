@@ -20,9 +20,17 @@ public static class NotebookPlaceholders
     public static string GetVariableName(string name) => name is ['$', .. var variable] ? variable : "input_" + name;
 
     /// <summary>Returns a placeholder that the shell would parse as two redirections, or null.</summary>
-    public static string? FindUnfilled(string command)
+    public static string? FindUnfilled(string command) => FindUnquoted(command, [.. MarkdownPlaceholderParser.FindBracketed(command)]);
+
+    /// <summary>The same for a typed command, in which only a single word counts.</summary>
+    internal static string? FindUnquotedWord(string command) => ShebangInterpreter.FromScript(command) is { IsShell: false }
+        ? null
+        : FindUnquoted(command, [.. MarkdownPlaceholderParser.FindSingleWords(command)]);
+
+    private static string? FindUnquoted(string command, List<MarkdownPlaceholder> found)
     {
-        var found = MarkdownPlaceholderParser.FindBracketed(command).ToList();
+        if (found.Count == 0)
+            return null;
         var contexts = GetContexts(command, found);
         return found.Find(p => contexts[p.Index] == ShellQuotingContext.Unquoted)?.Text;
     }

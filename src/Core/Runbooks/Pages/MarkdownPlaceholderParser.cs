@@ -54,8 +54,9 @@ internal static partial class MarkdownPlaceholderParser
         return quote != '\'';
     }
 
-    /// <summary>Returns the first placeholder that consists of a single word, or null.</summary>
-    public static string? FindSingleWord(string text) => SingleWordRegex.Match(text) is { Success: true } match ? match.Value : null;
+    /// <summary>Returns the placeholders that consist of a single word.</summary>
+    public static IEnumerable<MarkdownPlaceholder> FindSingleWords(string text) =>
+        SingleWordRegex.Matches(text).Select(match => new MarkdownPlaceholder(match.Value[1..^1], match.Index, match.Value));
 
     /// <summary>Replaces each bracketed placeholder with the text that <paramref name="getValue"/> returns for its name.</summary>
     public static string Replace(string text, Func<string, string> getValue)
