@@ -21,5 +21,6 @@ internal static class LocalPlaybookScanner
 
     internal static Dictionary<string, string> ReadYamlFiles(string folder) => !Directory.Exists(folder) ? [] : new DirectoryInfo(folder)
         .EnumerateFiles("*.y*ml", Search).Where(file => file.Length is > 0 and <= MaxFileBytes).Take(MaxFiles).ToDictionary(
-            file => Path.GetRelativePath(folder, file.FullName).Replace('\\', '/'), file => File.ReadAllText(file.FullName), StringComparer.Ordinal);
+            file => Path.GetRelativePath(folder, file.FullName).Replace(Path.DirectorySeparatorChar, '/'),
+            file => File.ReadAllText(file.FullName), StringComparer.Ordinal);
 }

@@ -71,8 +71,8 @@ internal static class RunbookImportCommand
         var folder = File.Exists(Path.Combine(candidate, "ansible.cfg")) ? candidate : own;
         var runbookDirectory = output is null ? currentDirectory : Path.GetDirectoryName(Path.GetFullPath(output, currentDirectory));
         return new(
-            Path.GetRelativePath(runbookDirectory ?? currentDirectory, folder).Replace('\\', '/'),
-            Path.GetRelativePath(folder, playbook).Replace('\\', '/'));
+            Path.GetRelativePath(runbookDirectory ?? currentDirectory, folder).Replace(Path.DirectorySeparatorChar, '/'),
+            Path.GetRelativePath(folder, playbook).Replace(Path.DirectorySeparatorChar, '/'));
     }
 
     private static void PrintNotes(CliContext context, string path, ImportedRunbook imported)

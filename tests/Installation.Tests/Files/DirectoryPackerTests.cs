@@ -34,6 +34,19 @@ public sealed class DirectoryPackerTests
         entries.ShouldBe(["a.yml None", "b UserExecute", "b/link UserExecute ../a.yml", "b/x.yml None", "run.sh UserExecute"], ignoreOrder: false);
     }
 
+    [Fact]
+    public void CreateTarArchive_UnusualNames_KeepsThem()
+    {
+        using var directory = new TempPackDirectory();
+        string[] names = [" padded ", @"back\slash", "line\nbreak", "zoë"];
+        foreach (var name in names)
+            WriteFile(directory, name, name);
+
+        using var reader = new TarReader(new MemoryStream(CreateTarArchive(directory.Path)));
+
+        names.Select(_ => reader.GetNextEntry()!.Name).ToList().ShouldBe(names);
+    }
+
     /// <summary>Git sync and <c>runbook apply</c> pack in different processes, so no header may depend on the process or the time.</summary>
     [Fact]
     public void CreateTarArchive_InAnyProcess_HasSameDigest()

@@ -78,6 +78,26 @@ public sealed partial class HostApprovalSystemTests
         (await Site.RunOnWebAsync("cat /srv/named/shop/app.conf")).ShouldContain("from-the-folder");
     }
 
+    [Theory]
+    [InlineData("cp -r . /srv/named/site && cp *.conf /srv/named/", "site/back\\slash")]
+    [InlineData("rm back*; mv app.conf /srv/named/", "app.conf")]
+    [NightlyData("cp app.conf /srv/named/app.conf", "app.conf")]
+    [NightlyData("sudo cp -a . /srv/named/", "back\\slash")]
+    [NightlyData("install -m 600 *.conf /srv/named/", "app.conf")]
+    [NightlyData("find . -name 'back*' -delete && cp -r . /srv/named/site", "site/app.conf")]
+    public async Task TypedFolder_IsInstalledUnderOneApproval_WithItsNames(string command, string installed)
+    {
+        await Site.RunOnWebAsync(ScriptFiles);
+        var folder = Directory.CreateDirectory(Path.Combine(Site.Installation.Data.Root, "typed-files")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "app.conf"), "from-the-folder\n");
+        await File.WriteAllTextAsync(Path.Combine(folder, @"back\slash"), "from-the-folder\n");
+        var answer = await Site.RunCliAsync("do", "web-1", "--detach", "--json", "--folder", folder, "--", command);
+
+        await Site.ApproveAsync((long)JsonNode.Parse(answer[answer.IndexOf('{', StringComparison.Ordinal)..])!["session_id"]!, "completed");
+
+        (await Site.RunOnWebAsync($"cat '/srv/named/{installed}'")).ShouldContain("from-the-folder");
+    }
+
     [Fact]
     public async Task StoredScript_IsInTheApprovalAndTheEvidence_AndRaisesTheQuorum()
     {

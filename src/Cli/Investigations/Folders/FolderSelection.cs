@@ -35,7 +35,8 @@ internal sealed class FolderSelection(string root, string command, GitCheckoutSt
     /// <summary>A pattern without a slash matches that name in every directory.</summary>
     private static bool Matches(string pattern, string path)
     {
-        pattern = pattern.Replace('\\', '/').TrimEnd('/');
+        // The matcher takes a backslash for an escape.
+        pattern = pattern.Replace(Path.DirectorySeparatorChar, '/').Replace(@"\", @"\\", StringComparison.Ordinal).TrimEnd('/');
         var subject = pattern.Contains('/', StringComparison.Ordinal) ? path : Path.GetFileName(path);
         return FileSystemName.MatchesSimpleExpression(pattern.StartsWith("./", StringComparison.Ordinal) ? pattern[2..] : pattern, subject, false);
     }
@@ -53,7 +54,7 @@ internal sealed class FolderSelection(string root, string command, GitCheckoutSt
         {
             if (++_count > DirectoryPacker.MaxEntries)
                 throw new IOException($"it has more than {DirectoryPacker.MaxEntries} files. Specify a smaller directory.");
-            if (IsSent(entry, Path.GetRelativePath(root, entry.FullName).Replace('\\', '/')) && entry is DirectoryInfo { LinkTarget: null } child)
+            if (IsSent(entry, DirectoryPacker.GetEntryName(root, entry.FullName)) && entry is DirectoryInfo { LinkTarget: null } child)
                 Scan(child);
         }
     }
@@ -69,6 +70,7 @@ internal sealed class FolderSelection(string root, string command, GitCheckoutSt
             return false;
         }
 
+        DirectoryPacker.RequireReadableName(entry);
         if (!includes.Any(pattern => Matches(pattern, path)) && FindReasonToAsk(entry, path) is { } reason)
         {
             Undecided.Add((path, reason));

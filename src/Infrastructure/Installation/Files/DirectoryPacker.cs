@@ -20,6 +20,17 @@ public static class DirectoryPacker
     /// <summary>Returns whether every archive leaves out the files and directories with this name.</summary>
     public static bool IsNeverPacked(string name) => ExcludedNames.Contains(name);
 
+    /// <summary>Returns a path's name in an archive. Only on Windows is a backslash a separator.</summary>
+    public static string GetEntryName(string root, string path) => Path.GetRelativePath(root, path).Replace(Path.DirectorySeparatorChar, '/');
+
+    /// <summary>Fails if .NET has replaced bytes of the entry's name, and so cannot open it.</summary>
+    /// <exception cref="IOException">The name is not UTF-8.</exception>
+    public static void RequireReadableName(FileSystemInfo entry)
+    {
+        if (entry.Name.Contains('\uFFFD', StringComparison.Ordinal) && !Path.Exists(entry.FullName))
+            throw new IOException($"the name of {entry.FullName} is not valid UTF-8. Rename it.");
+    }
+
     /// <summary>Writes a directory's contents to a seekable stream as a tar archive.</summary>
     /// <param name="additions">A directory whose contents are added under <c>.cavra</c>, or null.</param>
     /// <param name="omitted">The relative paths of files and directories to leave out, or null.</param>
@@ -35,13 +46,14 @@ public static class DirectoryPacker
             foreach (var (directory, prefix) in additions is null ? [(folder, "")] : new[] { (folder, ""), (additions, ".cavra/") })
             {
                 var root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
-                foreach (var entry in EnumerateEntries(root, path => omitted?.Contains(Path.GetRelativePath(root, path).Replace('\\', '/')) == true))
+                foreach (var entry in EnumerateEntries(root, path => omitted?.Contains(GetEntryName(root, path)) == true))
                 {
+                    RequireReadableName(entry);
                     if (++count > MaxEntries)
                         throw new IOException($"{folder} has more than {MaxEntries} files. Specify a smaller directory.");
                     if (archive.Length + (entry is FileInfo { LinkTarget: null } file ? file.Length : 0) > maxBytes)
                         throw CreateTooLargeException(folder, maxBytes);
-                    WriteTarEntry(writer, root, entry, prefix + Path.GetRelativePath(root, entry.FullName).Replace('\\', '/'));
+                    WriteTarEntry(writer, root, entry, prefix + GetEntryName(root, entry.FullName));
                 }
             }
         }

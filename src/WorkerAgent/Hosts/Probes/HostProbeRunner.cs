@@ -141,6 +141,8 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
         if (result.Outcome != StepOutcome.Succeeded)
             return result;
         projects.ForEach(project => project.Complete(outputs));
+        if (!_step.Files.IsDefaultOrEmpty)
+            outputs.ForEach(SentFileNormalizer.Normalize);
         _hasPrivateGap = projects.Exists(project => project.HasPrivateGap);
         if (outputs.SelectMany(found => found.GetMessages("refuse")).FirstOrDefault() is { } refusal)
             throw new StepStartException(StepReason.ExpectationFailed, refusal);

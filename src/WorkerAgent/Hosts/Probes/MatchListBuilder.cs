@@ -53,7 +53,7 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
     {
         var doubts = ListDoubts(output);
         var planned = doubts.Count > 0 ? MatchEnforcement.Estimate : call.Enforcement;
-        var isCheckedFirst = planned == MatchEnforcement.Limited && (call.HasOnlyTrees || HasDependents(call));
+        var isCheckedFirst = planned == MatchEnforcement.Limited && (call.HasOnlyTrees || output.HasSentFiles || HasDependents(call));
         var enforcement = isCheckedFirst ? MatchEnforcement.Compared : planned;
         var description = output.IsNotKnownYet ? "estimate: the final list is not known yet" : Describe(enforcement);
         if (planned != MatchEnforcement.Estimate && output.Entries.Exists(MatchKeys.IsWholeDirectory))

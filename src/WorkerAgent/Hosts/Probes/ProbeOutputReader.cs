@@ -16,6 +16,9 @@ internal sealed class ProbeOutput
 
     internal bool IsComplete { get; set; }
 
+    /// <summary>Whether an entry is in the step's temporary directory, and so has another inode when the command runs.</summary>
+    internal bool HasSentFiles { get; set; }
+
     /// <summary>Whether an approved command may rewrite what the list depends on.</summary>
     internal bool IsNotKnownYet { get; set; }
 
