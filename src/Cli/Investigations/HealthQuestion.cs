@@ -82,7 +82,9 @@ internal sealed class HealthQuestion(ApiCommandContext call, Func<string, List<s
         call.Printer.PrintStatus($"the health check failed on {string.Join(", ", failed.Select(host => host.Host))}{skipped}");
         PrintUndoneHosts(call, run);
         var reasons = run.Steps.SelectMany(step => step.Hosts).Select(host => host.Health.KeepReason).ToList();
-        if (reasons.Contains("new_image"))
+        if (reasons.Contains("starting"))
+            call.Printer.PrintStatus("Warning: a container is still starting, and may be migrating its data, which an undo does not restore");
+        else if (reasons.Contains("new_image"))
             call.Printer.PrintStatus("Warning: the new image may have migrated its data, which an undo does not restore");
         else if (reasons.Contains("started"))
             call.Printer.PrintStatus("Warning: an undo stops the services that were not running before");

@@ -97,6 +97,8 @@ internal sealed class HostChangeAttempt
         if (recorded.GetValue("unhealthy") is { } unhealthy)
             return Fail(result with { HasOnlyFailedRead = false }, result.Reason ?? StepReason.ExpectationFailed, unhealthy);
         result = result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result) };
+        if (result.Outcome == StepOutcome.Succeeded && recorded.GetValue("starting") is { } starting)
+            return HealthChecker.FailAsStarting(result, starting, canRecheck: _step.Planned!.Guard is null);
         if (HealthChecker is not null && !isUnchanged)
             result = await HealthChecker.ExamineAsync(result);
         if (result.Outcome != StepOutcome.Succeeded && !result.HasOnlyFailedRead)

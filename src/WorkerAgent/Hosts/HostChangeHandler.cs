@@ -138,11 +138,11 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         if (invocation.Step is { IsRollback: false, Planned: { OnUnhealthy: not null, HostChange: null } })
             return await new HealthChecker(commands, invocation, time, cancellationToken).RunReadAsync();
         if (!HasPlannedChange(invocation.Step))
-            return await HostChangeObserver.RunAsync(commands, invocation, cancellationToken);
+            return await ObserveAsync(invocation, cancellationToken);
         if (invocation.Step is { IsRollback: true } or { IsPreview: true })
             return await commands.RunAsync(invocation, cancellationToken);
         if (HostChangeScript.SavesNothing(invocation.Step.Planned!))
-            return await HostChangeObserver.RunAsync(commands, invocation, cancellationToken);
+            return await ObserveAsync(invocation, cancellationToken);
         var client = new HostScriptClient(commands, invocation);
         var planned = invocation.Step.Planned!;
         var command = invocation with { KeepsConnection = true };
@@ -155,7 +155,14 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         if (planned.Undo is not null)
             return await RunGuardedAsync();
         var attempt = new HostChangeAttempt(client) { HealthChecker = new(commands, invocation, time, cancellationToken) };
-        return await attempt.RunAsync(RunGuardedAsync, RunCommandAsync, cancellationToken);
+        var result = await attempt.RunAsync(RunGuardedAsync, RunCommandAsync, cancellationToken);
+        return result.IsUndoRefused ? HealthChecker.ExamineUnsaved(result, planned) : result;
+    }
+
+    private async Task<StepExecutionResult> ObserveAsync(CommandInvocation invocation, CancellationToken cancellationToken)
+    {
+        var result = await HostChangeObserver.RunAsync(commands, invocation, cancellationToken);
+        return invocation.Step is { IsRollback: false, IsPreview: false, Planned: { } step } ? HealthChecker.ExamineUnsaved(result, step) : result;
     }
 
     private static async Task<StepExecutionResult> UndoAsync(HostScriptClient client, PlannedUndo undo, CancellationToken cancellationToken)

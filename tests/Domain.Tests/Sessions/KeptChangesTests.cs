@@ -37,6 +37,32 @@ public class KeptChangesTests
         string.Join(' ', changes.Select(change => $"{change.Step.Number}:{string.Join(',', change.Hosts)}")).ShouldBe(left);
     }
 
+    [Theory]
+    [InlineData("rollback: auto", true)]
+    [InlineData("rollback: 'docker compose down'", false)]
+    public void ContainerStillStarting_PausesInsteadOfRollingBack(string rollback, bool canRecheck)
+    {
+        string[] steps = [$"{{hosts: [web-1], command: '{Commands[1]}', {rollback}}}"];
+        var scenario = new CompiledRun(steps, "preset: team", EnvironmentProfile.ProdStandard).Scenario;
+        while (scenario.Current.Run is null)
+        {
+            if (scenario.State == SessionState.WaitingForApproval)
+                scenario.CastVote(approved: true);
+            else
+                scenario.AssignWorker();
+        }
+
+        var health = new HostHealth { HasFailedCheck = canRecheck, KeepReason = KeepReason.Starting };
+        scenario.ReportFrame(scenario.CreateStepStarted());
+        scenario.ReportFrame(scenario.CreateResult(StepOutcome.Failed, 1) with
+        {
+            Hosts = [new() { Host = "web-1", State = StepState.Failed, Outcome = StepOutcome.Failed, Health = health }],
+        });
+
+        scenario.State.ShouldBe(SessionState.Paused);
+        HealthRules.NeedsDecision(scenario.Current, 1).ShouldBe(canRecheck);
+    }
+
     private static void Finish(SessionScenario scenario, string? failedHost, KeepReason? reason)
     {
         var key = scenario.Current.Run!.Key;

@@ -76,13 +76,15 @@ public sealed class ComposeFixture : IAsyncLifetime
         SystemTestCliRunner.RunSuccessfulCommandAsync(Installation, Installation.Data.Root, arguments);
 
     /// <summary>Submits each line as a command of one queue.</summary>
-    internal async Task<long> SubmitAsync(string lines, bool asksForDiff = false, string timeout = "5m")
+    internal async Task<long> SubmitAsync(string lines, bool asksForDiff = false, string timeout = "5m", string? rollback = null)
     {
         var commands = lines.Split('\n').Select(line =>
             new JsonObject { ["command"] = line, ["hosts"] = new JsonArray(DockerHost.Name), ["cwd"] = Folder, ["timeout"] = timeout });
         var body = commands.First();
         body["then"] = new JsonArray([.. commands.Skip(1)]);
         body["ticket_id"] = _ticket;
+        if (rollback is not null)
+            body["rollback"] = rollback;
         if (asksForDiff)
             body["diff"] = true;
         using var response = await Client.SendWithoutRetryAsync(HttpMethod.Post, "/api/v1/commands", body);

@@ -12,6 +12,13 @@ public sealed partial class ComposeRollbackSystemTests
         echo 'services: {setup: {image: "127.0.0.1:5000/shop:1", network_mode: host, command: [sh, -c, exit 1]}}' >compose.override.yaml
         """;
 
+    // To the host's scripts, a new container then seems to have started five minutes ago. The host has its own mount namespace.
+    private const string AdvanceClock = """
+        sudo mount -t tmpfs -o mode=755,uid=deploy tmpfs /usr/local/bin
+        printf '#!/bin/sh\n[ "$*" != +%%s ] || set -- -d 5min +%%s\nexec /usr/bin/date "$@"\n' >/usr/local/bin/date
+        chmod 755 /usr/local/bin/date
+        """;
+
     // Half of it is the grace period.
     private const string ShortTimeout = "30s";
 
@@ -45,6 +52,30 @@ public sealed partial class ComposeRollbackSystemTests
 
         await Site.RunAsync(Heal);
 
+        await Site.WaitForAsync(run, "completed");
+        (await ReadVersionsAsync()).ShouldBe("3 1");
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [NightlyData("auto")]
+    public async Task StillStartingWhenTheWaitEnds_Pauses_AndARetryOnlyChecksAgain(string? rollback)
+    {
+        await StartShopAsync(WithoutData);
+        await Site.RunAsync($"{UnhealthyUpgrade}; sed -i 's/retries: 1/retries: 1, start_period: 1h/' compose.yaml");
+        var run = await Site.SubmitAsync(Up, rollback: rollback);
+        await Site.RunAsync(AdvanceClock);
+        try
+        {
+            (await Site.ApproveAsync(run, "paused")).ShouldMention("shop-api-1 is still starting");
+        }
+        finally
+        {
+            await Site.RunAsync("sudo umount -l /usr/local/bin");
+        }
+
+        await Site.RunAsync($"{Heal}; docker compose up -d --wait");
+        await Site.RunCliAsync("run", "retry", $"{run}", "--reason", "it has started");
         await Site.WaitForAsync(run, "completed");
         (await ReadVersionsAsync()).ShouldBe("3 1");
     }

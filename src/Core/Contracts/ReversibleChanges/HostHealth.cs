@@ -34,6 +34,9 @@ public enum KeepReason
 
     /// <summary>The state of the containers could not be read.</summary>
     Unknown,
+
+    /// <summary>A container was still starting when the wait ended. It may be migrating data, so the run pauses.</summary>
+    Starting,
 }
 
 /// <summary>The state in which a step left the services of one host.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Scripts;
 using Cavra.Actors.Hosts.TrailingReads;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -49,9 +50,13 @@ public static class HealthScript
         return isRead ? new() { Argv = [script.ToString()], Shell = true } : null;
     }
 
+    /// <summary>Under a requested rollback, the <c>health</c> request only checks containers again that were still starting.</summary>
+    internal static bool AnswersRequest(PlannedStep step, HostScriptVersion version) => step.OnUnhealthy is not null
+        || (step is { HostChange.HasContainers: true, Rollback.Automatic: true, IsDryRun: false } && version.Supports(FormatLevel.Thirteenth));
+
     /// <summary>Returns the functions of the <c>health</c> request. They must follow those for containers.</summary>
-    internal static string LoadRequest(PlannedStep step, HostScriptVersion version) =>
-        version.Load("health") + (step.HostChange!.HasContainers ? LoadJudge(step, version) : "");
+    internal static string LoadRequest(PlannedStep step, HostScriptVersion version) => version.Load("health")
+        + (step.HostChange!.HasContainers ? LoadJudge(step, version) : "") + (step.OnUnhealthy is null ? "defers_health=\n" : "");
 
     /// <summary>Returns the code that makes <c>up</c> wait by the same rules, or an empty string.</summary>
     internal static string LoadWait(PlannedStep step, HostScriptVersion version) =>

@@ -31,7 +31,7 @@ awk_judge_release='
   has_data() && !($1 in image) { judge("created", "has writable data") }
   has_data() && ($1 in image) && image[$1] != $8 { judge("upgraded", "has writable data") }
   $5 == "restarting" || is_young || ($15 && $6 != "healthy" && $7 > half_minute) || $6 == "starting" {
-    judge((is_last || $7 <= overdue) ? "note" : "wait", "is still starting")
+    judge((is_last || $7 <= overdue) ? "late" : "wait", "is still starting")
     next
   }
   $6 != "unhealthy" { next }
@@ -68,7 +68,7 @@ describe_verdicts() {
 await_release() {
   local verdicts
   judge_release "$1" "$4" read_containers "$2" || { health='Docker does not answer'; return 1; }
-  health=$(describe_verdicts 'down|unhealthy|failed|note')
+  health=$(describe_verdicts 'down|unhealthy|failed|late|note')
   ! has_verdict 'down|unhealthy'
 }
 

@@ -168,5 +168,5 @@ record_containers() {
 # check_release PROJECT, or check_release - CONTAINER
 check_release() {
   await_health "$(cat -- "$entry/containers.before")" "${1#-}" "${2-}" "$health_timeout"
-  [ $? != 1 ] || say unhealthy "$health"
+  case $? in 1) say unhealthy "$health" ;; 2) say starting "$health" ;; esac
 }

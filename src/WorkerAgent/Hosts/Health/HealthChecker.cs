@@ -50,10 +50,29 @@ internal sealed class HealthChecker(StepCommandRunner commands, CommandInvocatio
         var hasPassed = result.Outcome == StepOutcome.Succeeded;
         var failure = new CommandFailure { HasFailedRequest = !hasPassed, HasFailedDeployment = true, HasSkippedChanges = hasSkippedChanges };
         result = await JudgeAsync(hasPassed ? result : result with { Outcome = StepOutcome.Failed }, failure);
+        // A requested rollback has no exceptions for an unhealthy release.
+        if (_step.OnUnhealthy is null && result.Health?.KeepReason != KeepReason.Starting)
+            return result with { Health = new() };
         if (result.Outcome != StepOutcome.Succeeded || !hasSkippedChanges)
             return result;
         var recovered = new HostHealth { HasFailedCheck = true, HasSkippedChanges = true, KeepReason = KeepReason.Recovered };
         return Fail(result, "the rest of the command did not run") with { Health = recovered };
+    }
+
+    /// <summary>Fails a step whose containers are still starting, so that the run pauses.</summary>
+    /// <param name="canRecheck">Whether the host has saved the step, so that a retry can repeat only the check.</param>
+    internal static StepExecutionResult FailAsStarting(StepExecutionResult result, string detail, bool canRecheck) =>
+        Fail(result, detail) with { Health = new() { HasFailedCheck = canRecheck, KeepReason = KeepReason.Starting } };
+
+    /// <summary>Without a saved entry, only the wait inside <c>up</c> knows about the containers.</summary>
+    internal static StepExecutionResult ExamineUnsaved(StepExecutionResult result, PlannedStep step)
+    {
+        const string Prefix = "cavra: ";
+        if (result is not { Outcome: StepOutcome.Succeeded, Health: null } || step.HostChange?.Probe is not { ListsContainers: true })
+            return result;
+        var line = $"{result.StdoutTail}\n{result.StderrTail}".Split('\n').LastOrDefault(
+            line => line.StartsWith(Prefix, StringComparison.Ordinal) && line.Contains(" is still starting", StringComparison.Ordinal));
+        return line is null ? result : FailAsStarting(result, line[Prefix.Length..], canRecheck: false);
     }
 
     private static bool WouldRollBackRunningService(StepExecutionResult result) => result.Health is { HasFailedCheck: true, KeepReason: null };
@@ -73,6 +92,8 @@ internal sealed class HealthChecker(StepCommandRunner commands, CommandInvocatio
         var risk = report.FindRisk();
         if (problems is not null)
             result = Fail(result, problems);
+        else if (!failure.HasOtherFailure && report.DescribeStarting() is { } starting)
+            return Fail(result, starting) with { Health = failedCheck with { KeepReason = KeepReason.Starting } };
         var isAboutHealth = problems is not null || (report.IsAnyRunning && (failure.HasFailedRequest || failure.HasFailedDeployment));
         if (result.Outcome == StepOutcome.Succeeded || !isAboutHealth || failure.HasOtherFailure || (report.IsDown && risk is null))
             return result with { Health = new() { KeepReason = risk } };

@@ -19,6 +19,9 @@ internal sealed class HealthReport(HostReport report, CommandFailure failure)
     // It runs, but its health check has failed for the whole grace period.
     private const string Unhealthy = "unhealthy";
 
+    // It was still starting when the wait ended.
+    private const string Late = "late";
+
     // It has exited or keeps restarting, and did or did not run before.
     private const string Down = "down";
     private const string Failed = "failed";
@@ -62,6 +65,8 @@ internal sealed class HealthReport(HostReport report, CommandFailure failure)
             problems.AddRange(_verdicts[Unstarted]);
         return problems.Count == 0 ? null : string.Join("; ", problems.Take(MaxListedProblems));
     }
+
+    internal string? DescribeStarting() => Has(Late) ? string.Join("; ", _verdicts[Late].Take(MaxListedProblems)) : null;
 
     private bool Has(string verdict) => _verdicts.Contains(verdict);
 }

@@ -148,8 +148,10 @@ internal static class FailurePolicyFormatter
         var deployments = saved.FindAll(step => IsDeployment(step) && !forecaster.Releases.Any(release => release.Start.Number == step.Number));
         if (deployments.Exists(step => step.OnUnhealthy is not null))
             yield return "A host keeps its changes while a new image runs with writable data, or if only a one-shot or new container fails.";
-        if (deployments.Exists(step => step.OnUnhealthy is null))
+        if (deployments.Count > 0)
             yield return "A rollback starts the earlier image, although its data may have been migrated.";
+        if (deployments.Exists(step => step.OnFailure != OnFailure.Continue))
+            yield return "A container that is still starting after the wait pauses the run.";
     }
 
     private static bool IsDeployment(PlannedStep step) =>

@@ -10,11 +10,20 @@ internal static class HealthRules
     public static bool NeedsDecision(Session session, int number)
     {
         var progress = session.Steps[number - 1];
-        return session.Plan.Steps[number - 1].OnUnhealthy == OnUnhealthy.Ask
+        return (session.Plan.Steps[number - 1].OnUnhealthy == OnUnhealthy.Ask || IsStillStarting(progress))
             && HasOnlyFailedChecks(progress)
             && ListFailedHosts(progress).Exists(host => host.Health!.KeepReason != KeepReason.Recovered)
             && session.Steps.All(step => step.RollbackState is null)
             && !RollbackStepSelector.SelectAllSteps(session).IsEmpty;
+    }
+
+    /// <summary>Returns whether a container was still starting when the wait ended, and no other host needs a rollback.</summary>
+    public static bool IsStillStarting(StepProgress step)
+    {
+        var reports = ListFailedHosts(step).ConvertAll(host => host.Health);
+        return step is { State: StepState.Failed, Outcome: StepOutcome.Failed }
+            && reports.Exists(health => health?.KeepReason == KeepReason.Starting)
+            && reports.TrueForAll(health => health is { KeepReason: KeepReason.Starting } or { HasFailedCheck: true, KeepReason: not null });
     }
 
     /// <summary>Lists the hosts on which a retry of the step only checks the health again. A read is simply repeated.</summary>
@@ -82,7 +91,8 @@ internal static class HealthRules
             .Select(hosts => $"; the changes on {PauseMessages.FormatNameList([.. hosts])} stay, because {Describe(hosts.Key)}"));
 
     /// <summary>After a failed command or configuration test on the same host, only data is protected.</summary>
-    private static bool Applies(KeepReason reason, HostProgress? atFailedStep) => reason is KeepReason.NewImage or KeepReason.Unknown
+    private static bool Applies(KeepReason reason, HostProgress? atFailedStep) =>
+        reason is KeepReason.NewImage or KeepReason.Unknown or KeepReason.Starting
         || atFailedStep is not { State: StepState.Failed, Health: null or { HasFailedCheck: false } };
 
     /// <summary>
@@ -123,6 +133,7 @@ internal static class HealthRules
         KeepReason.Started => "a rollback would stop running services",
         KeepReason.NoRegression => "the services that ran before still work",
         KeepReason.Recovered => "the services are healthy now",
+        KeepReason.Starting => "a container is still starting",
         _ => "the state of the containers is unknown",
     };
 }

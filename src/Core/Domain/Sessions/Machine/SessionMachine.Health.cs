@@ -8,8 +8,10 @@ internal static partial class SessionMachine
     /// <summary>Pauses or ends the run if its requester decides about a failed health check, or if no rollback could help.</summary>
     private static bool TryStopAtFailedCheck(SessionTurn turn, PlannedStep step, SessionReason reason)
     {
-        var detail = $"the health check of {turn.Session.Labels.Mention(step.Number)} failed";
-        if (HealthRules.NeedsDecision(turn.Session, step.Number))
+        var name = turn.Session.Labels.Mention(step.Number);
+        var isStarting = HealthRules.IsStillStarting(turn.Session.Steps[step.Number - 1]);
+        var detail = isStarting ? $"a container of {name} is still starting" : $"the health check of {name} failed";
+        if (isStarting || HealthRules.NeedsDecision(turn.Session, step.Number))
         {
             StopAfterCleanup(turn, SessionState.Paused, reason, detail);
             return true;
