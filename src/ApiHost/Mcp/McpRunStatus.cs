@@ -32,5 +32,7 @@ internal sealed record ProgramOutput(long Step, string Description, string Text)
     /// <summary>Whether a part of the text is left out.</summary>
     public bool IsCut { get; init; }
 
+    public bool IsFromSandbox { get; init; }
+
     public CallToolResult ToResult() => ToolResultFactory.FromProgramOutput(Description, Text);
 }

@@ -17,7 +17,7 @@ internal static class McpStepProjection
     private static readonly string[] Fields =
     [
         "step_number", "name", "state", "reason", "outcome", "detail", "exit_code", "execution_ms", "hosts", "outputs", "fields", "is_unchanged",
-        "effect", "is_preview", "serves_step", "step_id", "preview_id",
+        "effect", "is_preview", "serves_step", "step_id", "preview_id", "connector", "target",
     ];
 
     private static readonly ResponseJsonFeature Feature = CreateFeature();

@@ -8,6 +8,8 @@ namespace Cavra.Actors.ApiHost.Mcp;
 /// </summary>
 internal static class OutputTailFormatter
 {
+    public const string SandboxNotice = "This output is from the worker's sandbox, not from a host.";
+
     private const int MinCharsPerStep = 1500;
     private const int MaxCharsPerSession = 8000;
     private static readonly string[] TailFields = ["stdout_tail", "stderr_tail"];
@@ -18,6 +20,7 @@ internal static class OutputTailFormatter
         var remainingChars = MaxCharsPerSession;
         var results = new Stack<ProgramOutput>();
         var outputs = session["outputs"] as JsonObject ?? [];
+        var steps = (session["steps"] as JsonArray ?? []).ToDictionary(step => step!["step_number"]!.GetValue<long>());
         var maxCharsPerStep = Math.Max(MinCharsPerStep, MaxCharsPerSession / Math.Max(1, outputs.Count));
         foreach (var (step, output) in outputs.OrderByDescending(o => int.Parse(o.Key, CultureInfo.InvariantCulture)))
         {
@@ -29,7 +32,9 @@ internal static class OutputTailFormatter
             var isCut = tail.Length < text.Length || HasEarlierOutput(output!);
             var description = isCut ? "last lines only; call read_output for the full output" : "all recent output";
             var number = long.Parse(step, CultureInfo.InvariantCulture);
-            results.Push(new(number, $"Step {step} of run {sessionId}, {description}.", tail) { IsCut = isCut });
+            var isSandboxed = RunsInSandbox(steps.GetValueOrDefault(number));
+            var heading = $"Step {step} of run {sessionId}, {description}.{(isSandboxed ? " " + SandboxNotice : "")}";
+            results.Push(new(number, heading, tail) { IsCut = isCut, IsFromSandbox = isSandboxed });
             if (remainingChars >= MinCharsPerStep / 10) continue;
 
             // The earlier steps are left out.
@@ -39,6 +44,11 @@ internal static class OutputTailFormatter
 
         return results;
     }
+
+    /// <summary>Returns whether a step, as the API returns it, has no target.</summary>
+    public static bool RunsInSandbox(JsonNode? step) => step is not null
+        && (step["connector"] ?? step["target"] ?? step["host_counts"]) is null && step["hosts"] is not JsonArray { Count: > 0 }
+        && !(step["fields"] as JsonArray ?? []).Any(field => field!["name"]!.ToString() is "cluster" or "ask");
 
     private static bool HasEarlierOutput(JsonNode output) => output["truncated"]?.GetValue<bool>() == true
         || output["bytes"]!.GetValue<long>() > TailFields.Sum(name => Encoding.UTF8.GetByteCount(output[name]?.ToString() ?? ""));

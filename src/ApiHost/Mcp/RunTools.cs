@@ -147,10 +147,11 @@ internal sealed class RunTools(InProcessApiClient api, McpSessionWaiter waiter, 
             ("offset", FormatInvariant(startOffset)),
             ("limit", FormatInvariant(MaxOutputBytes))
         );
-        return response.IsSuccess
-            ? ToolResultFactory.FromProgramOutput(
-                $"Step {step} of run {run}, from byte {startOffset} of {response.Headers["X-Output-Total"]}.", response.Body)
-            : ToolResultFactory.FromErrorResponse(response);
+        if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
+        var steps = await api.GetAsync(SessionsPath + "/{id}/steps", ("id", FormatInvariant(run)), ("from", FormatInvariant(step)), ("limit", "1"));
+        var isSandboxed = steps.IsSuccess && OutputTailFormatter.RunsInSandbox(steps.Json["items"]!.AsArray().FirstOrDefault());
+        var heading = $"Step {step} of run {run}, from byte {startOffset} of {response.Headers["X-Output-Total"]}.";
+        return ToolResultFactory.FromProgramOutput(isSandboxed ? $"{heading} {OutputTailFormatter.SandboxNotice}" : heading, response.Body);
     }
 
     [McpServerTool(Name = "cancel_run", Title = "Cancel a run", Destructive = true, Idempotent = true, OpenWorld = false)]

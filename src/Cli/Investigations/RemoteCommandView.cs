@@ -211,6 +211,8 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
             _heading = null;
         if (isOutput || hasFailed)
             PrintHeading(step);
+        if (isOutput && run.GetOrAddStep(step).TryTakeSandboxNotice())
+            PrintStatus(ApiTextFormatter.FormatSandboxNotice("the command"));
         HasOutput |= isOutput && !_diffSteps.Contains(step);
     }
 

@@ -17,6 +17,7 @@ internal sealed class RunLogsCommand(ApiCommandContext call, SessionView session
     private const int StepPageSize = 200;
     private readonly OutputLineAssembler _lines = new();
     private readonly Dictionary<long, string> _headings = session.Steps.ToDictionary(s => s.StepNumber, s => s.ToHeading());
+    private readonly HashSet<long> _sandboxSteps = [.. session.Steps.Where(s => s.RunsInSandbox()).Select(s => s.StepNumber)];
     private readonly Dictionary<(long? Step, string Host), string> _runningItems = [];
     private readonly bool _isLargeRun = BriefResponseReader.IsExcerpt(session);
     private (int Step, string Heading)? _section;
@@ -95,6 +96,7 @@ internal sealed class RunLogsCommand(ApiCommandContext call, SessionView session
         {
             var page = await GetWithReconnectAsync(() => call.Client.Executions[id].Steps.GetAsync(query, call.CancellationToken), follow);
             foreach (var item in page.Items) _headings[item.StepNumber] = item.ToHeading();
+            _sandboxSteps.UnionWith(page.Items.Where(item => item.RunsInSandbox()).Select(item => item.StepNumber));
             _headings.TryAdd(step, $"step {step}");
         }
         catch (CliFailureException e) when (e is not LoginRequiredException)
@@ -165,6 +167,7 @@ internal sealed class RunLogsCommand(ApiCommandContext call, SessionView session
         {
             FlushSection();
             call.Printer.PrintLine(heading);
+            if (_sandboxSteps.Contains(step)) call.Printer.PrintStatus(ApiTextFormatter.FormatSandboxNotice("this step"));
             _section = (step, heading);
         }
         var host = payload.Host;

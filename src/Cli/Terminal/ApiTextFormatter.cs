@@ -82,4 +82,11 @@ internal static class ApiTextFormatter
 
     /// <summary>Like <see cref="ToMention"/>, but a number is followed by the step's name.</summary>
     internal static string ToHeading(this StepView step) => step.Label.Length > 0 ? step.Label : $"step {step.StepNumber}: {step.Name}";
+
+    /// <summary>Returns whether the step has no target, so that its output describes an empty sandbox.</summary>
+    internal static bool RunsInSandbox(this StepView step) =>
+        step is { Connector: "", SandboxProfile.Length: > 0, Hosts.Count: 0, HostCounts.Exists: false, Target.Exists: false, Ask.Exists: false }
+        && !step.Fields.Any(field => field.Name == "cluster");
+
+    internal static string FormatSandboxNotice(string step) => $"{step} runs in the worker's sandbox, not on a host";
 }

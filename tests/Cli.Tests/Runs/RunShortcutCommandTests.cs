@@ -164,6 +164,24 @@ public sealed class RunShortcutCommandTests
         api.Requests.Last().Path.ShouldContain("since=1&");
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData(""" "hosts":[{"host":"web-1"}], """, false)]
+    [InlineData(""" "fields":[{"name":"cluster","value":"eu"}], """, false)]
+    public async Task Logs_StepWithoutTarget_NamesTheSandboxOnStandardError(string target, bool isNamed)
+    {
+        var session = BuildSession("completed").Replace("\"phase\"", $"{target}\"sandbox_profile\":\"dev-flex\",\"phase\"", StringComparison.Ordinal);
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("GET " + RunPath, session)
+            .AddResponse($"GET {RunPath}/events", $$"""{"events":[{{BuildOutputEvent(1, 1, "one\n")}}],"next":1,"end":true}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "logs", "7")).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldBe("==> step 1: Look\none\n");
+        cli.Error.Contains("sandbox", StringComparison.Ordinal).ShouldBe(isNamed);
+    }
+
     [Fact]
     public async Task RunStart_OnTerminal_PromptsForTicketAndMissingInputs()
     {

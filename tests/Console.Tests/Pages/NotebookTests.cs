@@ -28,8 +28,11 @@ public sealed class NotebookTests(ConsoleFixture fixture)
         await Assertions.Expect(GetButton(1, "Run")).ToBeDisabledAsync();
         await GetBlock(1).GetByLabel("<folder>").FillAsync("/usr");
         await GetButton(1, "Save values").ClickAsync();
+        await Assertions.Expect(GetButton(1, "Run (read-only)")).ToBeDisabledAsync();
+        await GetButton(1, "Use the worker’s sandbox").ClickAsync();
         await GetButton(1, "Run (read-only)").ClickAsync();
         await GetBlock(1).GetByText("Completed").WaitForAsync();
+        await GetBlock(1).GetByText("in the worker’s sandbox").WaitForAsync();
         await GetBlock(2).GetByText("does not exit by itself").WaitForAsync();
         await GetButton(2, "Skip").ClickAsync();
         await GetBlock(3).GetByText("ls -d $folder//usr").WaitForAsync();

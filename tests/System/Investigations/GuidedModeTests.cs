@@ -114,6 +114,8 @@ public sealed class GuidedModeTests(DefaultInstallationFixture fixture)
         {
             await first.AnswerAsync("Value for <zone>", "fra\n");
             await first.AnswerAsync(Prompt, "r\n");
+            await first.AnswerAsync("Target (", "worker\n");
+            await first.AnswerAsync(Prompt, "r\n");
             await first.AnswerAsync(Prompt, "s\n");
             await first.AnswerAsync("Value for <password>", "\u0003");
             (await first.WaitForExitAsync()).ShouldBe(4, first.Output);
@@ -123,6 +125,8 @@ public sealed class GuidedModeTests(DefaultInstallationFixture fixture)
         using var second = new GuidedCliProcess(fixture.Processes, true, "investigate", "GUIDED-TTY", "--guided");
         await second.AnswerAsync("press Enter to decide later): ", "open-sesame\n");
         await second.AnswerAsync(Prompt, "e\n");
+        await second.AnswerAsync(Prompt, "r\n");
+        await second.AnswerAsync("Target (", "worker\n");
         await second.AnswerAsync(Prompt, "r\n");
 
         (await second.WaitForExitAsync()).ShouldBe(0, second.Output);

@@ -19,6 +19,8 @@ internal sealed class ShortResultFormatter(ToolResultRedactor redactor)
         var lines = new List<string?> { $"Run {summary["run"]}: {DescribeOutcome(summary, steps)}.", DescribeNext(summary) };
         if (status.Outputs.Exists(output => output.IsCut))
             lines.Add("The output is not complete. To see the rest, ask for less, for example with grep or head.");
+        if (status.Outputs.Where(output => output.IsFromSandbox).Select(output => output.Step).ToList() is [_, ..] sandboxed)
+            lines.Add((steps.Count > 1 ? $"Step {string.Join(", ", sandboxed)}: " : "") + OutputTailFormatter.SandboxNotice);
 
         // Approvers, hosts and programs wrote these, so they are data too.
         var data = ListNotes(summary, steps).Concat(status.Outputs.Select(output => FormatOutput(output, steps.Count > 1))).ToList();

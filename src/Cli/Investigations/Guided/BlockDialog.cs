@@ -25,6 +25,10 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
 
     private bool NeedsDatabase => Block.Shell == "sql" && client.GetDatabase(Block, _overrides) is null;
 
+    // Piped answers were written without this question.
+    private bool NeedsTarget => answers.IsInteractive && !client.IsSandboxChosen && Block.Shell != "sql"
+        && client.GetTarget(Block, _overrides) is ({ Count: 0 }, "");
+
     internal async Task<BlockOutcome> RunAsync()
     {
         try
@@ -152,6 +156,7 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
         var words = target.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var cluster = words is ["cluster", var name] ? name : null;
         if (cluster is null) await client.SetHostsAsync(words is ["worker"] ? [] : words);
+        client.IsSandboxChosen = words is ["worker"];
         _overrides = _overrides with { IgnoresOwnTarget = true, Cluster = cluster };
     }
 
@@ -194,6 +199,14 @@ internal sealed class BlockDialog(ApiCommandContext call, NotebookClient client,
         if (OpenPlaceholders is { Count: > 0 } open)
         {
             await AskForValuesAsync(open, "press Enter to leave the placeholder unchanged", keepsEmpty: true);
+            await ShowCommandAsync(isAfterSource: false);
+            return null;
+        }
+
+        if (NeedsTarget)
+        {
+            call.Printer.PrintStatus("The document names no target. In the worker's sandbox, a command sees no host's files, services or network.");
+            await AskForTargetAsync();
             await ShowCommandAsync(isAfterSource: false);
             return null;
         }

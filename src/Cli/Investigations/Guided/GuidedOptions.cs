@@ -13,7 +13,7 @@ internal sealed class GuidedOptions
     internal Option<string[]> Hosts { get; } = new("--hosts")
     {
         Description = "With --guided, the hosts to run the command blocks on, as a host name or a label selector such as role=web (repeatable). "
-            + "By default, blocks run in a sandbox on a worker.",
+            + "Without a target, a terminal asks for one, and piped answers use the worker's sandbox.",
         HelpName = "HOSTS",
     };
 

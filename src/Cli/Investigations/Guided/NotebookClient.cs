@@ -28,6 +28,9 @@ internal sealed class NotebookClient(ApiCommandContext call, Investigation inves
     /// <summary>The database for SQL blocks that name none.</summary>
     internal string? Database { get; set; }
 
+    /// <summary>Whether the user has chosen the worker's sandbox for the blocks without a target.</summary>
+    internal bool IsSandboxChosen { get; set; }
+
     /// <summary>The notebook as last loaded.</summary>
     internal Notebook Notebook { get; private set; } = Notebook.Empty;
 

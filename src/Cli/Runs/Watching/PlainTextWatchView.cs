@@ -24,6 +24,8 @@ internal sealed class PlainTextWatchView(Action<string> printLine, Action<string
         var step = (int?)envelope.StepNumber;
         if (envelope.Event is "execution.step.output" or "execution.inspection.output" && step is { } outputStep)
         {
+            if (run.GetOrAddStep(outputStep) is var source && source.TryTakeSandboxNotice())
+                printStatus(ApiTextFormatter.FormatSandboxNotice(run.IsNumbered ? source.Mention : "the command"));
             var stream = payload.ChunkType;
             var host = payload.Host;
             foreach (var text in _output.AppendChunk(outputStep, stream, payload.Data, host))

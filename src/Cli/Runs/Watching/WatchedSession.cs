@@ -9,6 +9,9 @@ namespace Cavra.Actors.Cli.Runs.Watching;
 /// <summary>The client-side state of a step in a watched session.</summary>
 internal sealed class WatchedStep
 {
+    private bool _runsInSandbox;
+    private bool _isSandboxNamed;
+
     internal required int Number { get; init; }
 
     internal string Name { get; set; } = "";
@@ -67,9 +70,13 @@ internal sealed class WatchedStep
         ServesStep = item.ServesStep;
         Phase = item.Phase;
         IsManual = item.Ask.Exists;
+        _runsInSandbox = item.RunsInSandbox();
         HostCount = (int)item.HostCounts.Total;
         foreach (var host in item.Hosts) HostStates.TryAdd(host.Host, "pending");
     }
+
+    /// <summary>Returns true once, before the first output of a step that runs in the worker's sandbox.</summary>
+    internal bool TryTakeSandboxNotice() => _runsInSandbox && !Interlocked.Exchange(ref _isSandboxNamed, true);
 
     /// <summary>Copies the state and result from a step in an API response.</summary>
     internal void LoadResult(StepView item)

@@ -25,6 +25,8 @@ interface Props {
   /** Only the active block is checked against policy in advance, because a document can have hundreds of blocks. */
   isActive: boolean
   onFocus: () => void
+  /** Undefined once the user has chosen the worker's sandbox for the blocks without a target. */
+  onChooseSandbox: (() => void) | undefined
 }
 
 type Edits = Partial<BlockForm>
@@ -32,7 +34,7 @@ type Edits = Partial<BlockForm>
 const describeError = (error: Error | null): string | undefined => (error instanceof Problem ? (Object.values(error.errors)[0]?.[0] ?? error.message) : error?.message)
 
 /** One command block of a notebook, with its values, its buttons and the output of its latest run. */
-export function Block({ id, block, source, notebook, canRun, isActive, onFocus }: Props) {
+export function Block({ id, block, source, notebook, canRun, isActive, onFocus, onChooseSandbox }: Props) {
   const [edits, setEdits] = useState<Edits>({})
   const [isEditing, setEditing] = useState(false)
   const [hasUnsavedValues, setUnsavedValues] = useState(false)
@@ -57,6 +59,7 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
   }
   const body = toBlockCommand(block.id, form)
   const needsDatabase = isSql && !form.database
+  const needsTarget = !!onChooseSandbox && !hasOtherTarget && !form.hosts.trim() && !form.cluster.trim() && !notebook.cluster
   const isRunning = block.state === 'running'
   const needsValues = hasUnsavedValues || block.placeholders.some((p) => !p.is_answered && (edits.command === undefined || form.command.includes(p.text)))
   const isChecked = canRun && isActive && !needsValues && !needsDatabase && !isRunning
@@ -119,12 +122,20 @@ export function Block({ id, block, source, notebook, canRun, isActive, onFocus }
           </div>
         )
       )}
+      {canRun && needsTarget && (
+        <div className="row wrap small">
+          <span className="muted">Set a target above. A sandbox sees no host’s files or services.</span>
+          <button type="button" className="button small" onClick={onChooseSandbox}>
+            Use the worker’s sandbox
+          </button>
+        </div>
+      )}
       {canRun && (
         <div className="row wrap">
           <button
             type="button"
             className={`button small ${isActive ? 'primary' : ''}`}
-            disabled={needsDatabase || needsValues || isRunning || run.isPending || !form.command.trim()}
+            disabled={needsTarget || needsDatabase || needsValues || isRunning || run.isPending || !form.command.trim()}
             onClick={() => run.mutate(isSql ? { ...body, diff: true } : body, { onSuccess: () => setEditing(false) })}
           >
             {runLabel(outlook)}

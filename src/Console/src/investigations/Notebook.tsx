@@ -19,6 +19,7 @@ interface Props {
 export function Notebook({ id, name, canRun }: Props) {
   const { data: notebook, error } = useNotebook(id)
   const [focused, setFocused] = useState<string>()
+  const [usesSandbox, setUsesSandbox] = useState(false)
   const blocks = notebook?.cells.flatMap((cell) => (cell.block ? [cell.block] : [])) ?? []
   const open = blocks.filter((block) => block.state !== 'succeeded' && block.state !== 'skipped')
   const active = focused ?? open[0]?.id
@@ -37,7 +38,17 @@ export function Notebook({ id, name, canRun }: Props) {
         {notebook && notebook.shell_state.length > 0 && <ShellState id={id} lines={notebook.shell_state} canReset={canRun} />}
         {notebook?.cells.map(({ block, line, text }) =>
           block ? (
-            <Block key={block.id} id={id} block={block} source={text} notebook={notebook} canRun={canRun} isActive={block.id === active} onFocus={() => setFocused(block.id)} />
+            <Block
+              key={block.id}
+              id={id}
+              block={block}
+              source={text}
+              notebook={notebook}
+              canRun={canRun}
+              isActive={block.id === active}
+              onFocus={() => setFocused(block.id)}
+              onChooseSandbox={usesSandbox ? undefined : () => setUsesSandbox(true)}
+            />
           ) : (
             <Markdown key={line} text={text} />
           ),
@@ -60,7 +71,7 @@ function Target({ id, notebook }: { id: number; notebook: NotebookData }) {
         change.mutate({ hosts: splitHosts(hosts) })
       }}
     >
-      <Field label="Target hosts" mono value={hosts} onChange={setHosts} hint={`Names or selectors, such as role=web. Leave empty to use ${notebook.cluster ? `the cluster ${notebook.cluster}` : 'a sandbox on a worker'}.`} problem={change.error?.message} />
+      <Field label="Target hosts" mono value={hosts} onChange={setHosts} hint={`Names or selectors, such as role=web. ${notebook.cluster ? `Leave empty to use the cluster ${notebook.cluster}.` : ''}`.trim()} problem={change.error?.message} />
       <button type="submit" className="button" disabled={hosts.trim() === saved || change.isPending}>
         Set target
       </button>

@@ -6,6 +6,7 @@ import { Command, Visible } from '../design/Command'
 import { Mark, Wrong } from '../design/Mark'
 import { lookOf, stepLooks } from '../design/states'
 import { count, removeFileHeader } from '../design/text'
+import { SandboxLabel } from '../workspace/SandboxLabel'
 import { UserText } from '../workspace/UserText'
 import './investigations.css'
 
@@ -26,6 +27,7 @@ export function RunOutput({ run }: { run: Session }): ReactNode {
           <Command command={step.label ?? step.name} inline />
         </div>
       )}
+      <SandboxLabel step={step} />
       <StepOutput run={run} step={step} />
     </div>
   ))

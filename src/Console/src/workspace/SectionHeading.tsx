@@ -4,6 +4,7 @@ import { Icon } from '../design/Icon'
 import { hasFailed } from '../design/states'
 import { count } from '../design/text'
 import type { FoldedRow } from './folding'
+import { SandboxLabel } from './SandboxLabel'
 import { UserText } from './UserText'
 
 /** The row that opens and closes a step's output. A large run may not have loaded the step. */
@@ -20,6 +21,7 @@ export function SectionHeading({ row, steps, onToggle }: { row: FoldedRow; steps
         <UserText>{labelled ?? numbered}</UserText>
       </strong>
       {isFailed && <span className="tone-bad">failed</span>}
+      <SandboxLabel step={step} />
       <span className="faint">{count(section.length, 'line')}</span>
     </button>
   )
