@@ -39,7 +39,7 @@ public class KeptChangesTests
 
     [Theory]
     [InlineData("rollback: auto", true)]
-    [InlineData("rollback: 'docker compose down'", false)]
+    [InlineData("rollback: {command: [docker, compose, down]}", false)]
     public void ContainerStillStarting_PausesInsteadOfRollingBack(string rollback, bool canRecheck)
     {
         string[] steps = [$"{{hosts: [web-1], command: '{Commands[1]}', {rollback}}}"];

@@ -74,7 +74,7 @@ public sealed partial class ComposeRollbackSystemTests
             await Site.RunAsync("sudo umount -l /usr/local/bin");
         }
 
-        await Site.RunAsync($"{Heal}; docker compose up -d --wait");
+        await Site.RunAsync($"{Heal}; timeout 60 sh -c 'until docker ps | grep -q \"(healthy).*api\"; do sleep 0.2; done'");
         await Site.RunCliAsync("run", "retry", $"{run}", "--reason", "it has started");
         await Site.WaitForAsync(run, "completed");
         (await ReadVersionsAsync()).ShouldBe("3 1");
