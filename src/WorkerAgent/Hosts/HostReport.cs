@@ -91,7 +91,7 @@ internal sealed class HostReport
         | verdict\t(none|confirmed|reverted|failed) | home\t.*
         | terminal | searched | offered | (nouser|stopped|unmerged)\t.+ | deletions\t[0-9]\t[0-9]{1,9} | deletes\t[0-9]\t.+
         | (nodiff|unsaved|unavailable|unguarded|refuse|credential)\t.+ | denied\t[0-9]{1,2}\t.+ | match\t[^\t]+\t/[^\t]*
-        | reader\t[0-9]{1,10}\t[0-7]{1,4} | (container|left|unhealthy|mounted|differs)\t.+ | (redeployed|health)(\t[^\t]+){2}
+        | reader\t[0-9]{1,10}\t[0-7]{1,4} | (container|left|unhealthy|starting|mounted|differs)\t.+ | (redeployed|health)(\t[^\t]+){2}
         | (clock|changed\t[^\t]+)\t[-0-9]{10}\ [.:0-9]{8,18}
         | (remove|create|rename)(\t[^\t]+){2} | (service|refusal|repeat)(\t[^\t]+){3} | conflict(\t[^\t]+){7}
         | host\t[0-9]{1,10}\t[0-7]{1,4}\t[^\t]*\t[a-z]+ | group\t[^\t]+\t[0-9]{1,10} | user\t[^\t]+(\t[0-9]{1,10}){2}\t[0-9\ ]*
