@@ -91,7 +91,7 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
     public async Task<StepExecutionResult> RestoreAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
         using var session = await OpenSessionAsync(invocation.Step, invocation.Pump, cancellationToken);
-        var result = await AutomaticRollbackRunner.RunAsync(invocation, new ObjectRestorer(session.Client, time), time, cancellationToken);
+        var result = await AutomaticRollbackRunner.RunAsync(invocation, new DataKeepingRestorer(session.Client, time), time, cancellationToken);
         return session.AddToResult(result, invocation.Step.Redactor);
     }
 

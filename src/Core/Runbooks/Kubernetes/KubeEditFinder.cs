@@ -43,6 +43,14 @@ internal static class KubeEditFinder
             && (call.Subcommand.Operands is [{ Dynamic: false } type, ..] ? NamesPods(type) : listsPods));
     }
 
+    /// <summary>Returns whether the command can create a namespace, or objects of any type from manifests.</summary>
+    public static bool MayCreateStorage(StepCommand command) => ListCalls(command)?.Exists(call => (call.Program, call.Subcommand.Verb?.Text) switch
+    {
+        ("helm", "install" or "upgrade") or ("kubectl" or "oc", "apply") => true,
+        ("kubectl" or "oc", "create") => call.Subcommand.Operands is [{ Text: "ns" or "namespace" }, ..] || call.Arguments.Any(SelectsUnnamedObjects),
+        _ => false,
+    }) != false;
+
     /// <summary>Returns whether the call only reads, or starts other calls that are listed separately.</summary>
     public static bool IsPreparation(AnalyzedCommand call) => call is { AppearsReadOnly: true } or { Path: "xargs" or "read" };
 

@@ -82,7 +82,7 @@ internal sealed class KubernetesUndoRunner(CommandInvocation invocation, Kuberne
         var kept = saved.Where(record => record.IsKept).Except(restored).Select(record => record.Change).ToList();
         var preview = new UndoPreview(objects.Objects, rollbacks, [.. kept.Select(change => change.Path)]);
         var text = objects.Format(_step.Redactor.MaskText)
-            + string.Concat(kept.Select(change => $"keep {change}\n  (it can hold data, and was not selected)\n"));
+            + string.Concat(kept.Select(change => $"keep {change}\n  (it can hold data{(change.IsOffered ? ", and was not selected" : "")})\n"));
         if (rollbacks.Count > 0)
             return await PreviewHelmAsync(preview, objects.Recreated, text, ListNamespaces(saved), cancellationToken);
 

@@ -28,8 +28,8 @@ internal sealed record ObjectChange(string CollectionPath, string Name, JsonObje
     /// <summary>For an offered undo, the path of the Secret that records the Helm revision which made the change.</summary>
     internal string? HelmRevision { get; init; }
 
-    /// <summary>Whether an undo deletes the created object only if its requester selects it.</summary>
-    internal bool IsKept => IsOffered && Before is null && ReversibilityRules.CanHoldData(Address, After);
+    /// <summary>Whether the created object outlasts a rollback. An offered undo deletes it only if its requester selects it.</summary>
+    internal bool IsKept => Before is null && ReversibilityRules.CanHoldData(Address, After);
 
     public string Path => $"{CollectionPath}/{Name}";
 

@@ -9,7 +9,7 @@ namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 /// Undoes the changes to single objects. Each write has the object's current version as a precondition, so it never overwrites a change
 /// that it has not examined. Undoing a change twice has no further effect.
 /// </summary>
-internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider time) : IChangeRestorer<ObjectChange>
+internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider time)
 {
     private const string MissingOwner = "its owner does not exist, so Kubernetes would delete it. Restore the owner first";
     private const int MaxAttempts = 60;
@@ -18,11 +18,8 @@ internal sealed class ObjectRestorer(KubernetesApiClient client, TimeProvider ti
 
     private ObjectWriter Writer => new(client, _owners, isDryRun: false);
 
-    public string ObjectsName => "Kubernetes objects";
-
-    public ObjectChange Deserialize(byte[] content) => ObjectChange.Deserialize(content);
-
-    public async Task<RestoreResult> RestoreAsync(
+    /// <inheritdoc cref="IChangeRestorer{TChange}.RestoreAsync"/>
+    internal async Task<RestoreResult> RestoreAsync(
         ImmutableArray<ObjectChange> changes, string? acceptedConflict, CancellationToken cancellationToken)
     {
         if (changes[0].Name.Length == 0)

@@ -237,6 +237,41 @@ public sealed class DependentTests
             (await step.ReadAsync(apps + "/statefulsets/db", "metadata", "finalizers")).ShouldBe("""["orphan"]""");
     }
 
+    [RealKubernetesFact]
+    public async Task Rollback_CreatedObjectsThatCanHoldData_AreKeptAndListed()
+    {
+        using var step = await RollbackTestStep.CreateAsync();
+        var claims = step.Core + "/persistentvolumeclaims";
+        await step.ChangeAsync("POST", "/api/v1/namespaces", $$"""{"metadata":{"name":"{{step.Namespace}}-new"} }""");
+        await step.ChangeAsync("POST", claims, $$"""{"metadata":{"name":"uploads"},{{ClaimSpec[1..]}}""");
+        await step.ChangeAsync("POST", step.ConfigMaps, """{"metadata":{"name":"owner"}}""");
+        await step.ChangeAsync("POST", step.ConfigMaps, """{"metadata":{"name":"plain"}}""");
+        await CreateAsync(step, claims, "owned", ClaimSpec, await step.Cluster.GetAsync(step.ConfigMaps + "/owner"));
+
+        (await step.RollBackAsync()).ShouldBeNull(step.Output);
+
+        step.Output.ReplaceLineEndings(" ")
+            .ShouldMention("deleted configmaps/plain ... kept configmaps/owner ... kept persistentvolumeclaims/uploads ... kept namespaces");
+        foreach (var path in (string[])[$"/api/v1/namespaces/{step.Namespace}-new", claims + "/uploads", step.ConfigMaps + "/owner"])
+            (await step.ReadAsync(path, "metadata"))!.ShouldNotContain("deletionTimestamp");
+    }
+
+    [RealKubernetesFact]
+    public async Task Rollback_ScaleUpWhoseNewClaimWouldBeDeleted_IsLeftToAnOperator()
+    {
+        using var step = await RollbackTestStep.CreateAsync();
+        var set = await CreateStatefulSetAsync(step, "Delete");
+        await step.ChangeAsync("PATCH", set + "/scale", """{"spec":{"replicas":3}}""");
+        await CreateAsync(step, step.Core + "/persistentvolumeclaims", "data-db-2", ClaimSpec);
+
+        (await step.RollBackAsync()).ShouldNotBeNull().ShouldContain("persistentvolumeclaims/data-db-2");
+        (await step.ReadAsync(set, "spec", "replicas")).ShouldBe("3");
+
+        await step.Cluster.PatchAsync(set, """{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}""");
+        (await step.RollBackAsync()).ShouldBeNull(step.Output);
+        (await step.ReadAsync(set, "spec", "replicas")).ShouldBe("2");
+    }
+
     private static async Task<string> RefuseAsync(RollbackTestStep step, string method, string path, string? body = null) =>
         (await Should.ThrowAsync<KubernetesRefusalException>(() => step.SendAsync(method, path, body))).Message;
 

@@ -88,7 +88,7 @@ internal sealed class RollbackTestStep : IDisposable
     {
         Output = "";
         var restorer = new StepRestorer<ObjectChange>(
-            CreateSavedObjectClient(), new ObjectRestorer(_client, TimeProvider.System), text => Task.FromResult(Output += text),
+            CreateSavedObjectClient(), new DataKeepingRestorer(_client, TimeProvider.System), text => Task.FromResult(Output += text),
             () => Task.CompletedTask);
         var problem = await restorer.RestoreAllAsync(acceptedConflictId, CancellationToken.None);
         ConflictId = restorer.ConflictId;
