@@ -35,15 +35,17 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
     private static readonly string SelectFindingsSql = $"""
         SELECT gate.at, step.step_number, step.name, step.state, step.exit_code, step.ended_at, chunk.bytes, printed.payloads, step.is_preview,
             COALESCE(chunk.is_start, false)
-        FROM unnest($2::bigint[], $3::integer[], $4::boolean[]) WITH ORDINALITY AS gate(session_id, step_number, has_preview, at)
+        FROM unnest($2::bigint[], $3::integer[], $4::boolean[], $5::text[])
+            WITH ORDINALITY AS gate(session_id, step_number, has_preview, own_previews, at)
         CROSS JOIN LATERAL (
             SELECT f.*, count(*) FILTER (WHERE f.is_preview) OVER () AS previews FROM (
                 (SELECT s.step_number, s.name, s.state, s.exit_code, s.completed_at AS ended_at, true AS is_preview, s.attempt <= 1 AS prefers_start
                 FROM execution_steps s
                 WHERE gate.has_preview AND s.session_id = gate.session_id AND s.tenant_id = $1 AND s.step_number < gate.step_number AND {IsFinishedSql}
-                    AND s.step_number > (SELECT COALESCE(max(b.step_number), 0) FROM execution_steps b
+                    AND (s.step_number = ANY (string_to_array(gate.own_previews, ',')::integer[])
+                        OR s.step_number > (SELECT COALESCE(max(b.step_number), 0) FROM execution_steps b
                         WHERE b.session_id = gate.session_id AND b.tenant_id = $1 AND b.step_number < gate.step_number
-                        AND NOT b.{PhraseFallback.IsPreviewStepSql})
+                        AND NOT b.{PhraseFallback.IsPreviewStepSql}))
                 ORDER BY s.step_number DESC LIMIT {ApprovalFindings.MaxPreviews + 1})
                 UNION ALL
                 (SELECT o.*, false, false FROM (
@@ -93,7 +95,8 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
         if (shown.Count == 0) return items;
         var command = DatabaseExecutor.CreateCommand(
             SelectFindingsSql, tenant.Value, shown.Select(i => i.Item.SessionId.Value).ToArray(),
-            shown.Select(i => i.Item.StepNumbers.Min()).ToArray(), shown.Select(i => HasPreview(i.Item)).ToArray());
+            shown.Select(i => i.Item.StepNumbers.Min()).ToArray(), shown.Select(i => HasPreview(i.Item)).ToArray(),
+            shown.Select(i => FormatOwnPreviews(i.Item)).ToArray());
         var findings = (await database.QueryAsTenantAsync(tenant, command, ReadFindingsAsync, cancellationToken))
             .ToLookup(f => f.At, f => f.Finding);
         var result = items.ToBuilder();
@@ -127,6 +130,9 @@ internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
         var served = item.Steps.FirstOrDefault(step => step.PreviewedBy == finding.StepNumber || step.StepNumber == finding.StepNumber);
         return finding with { Label = served?.Label ?? StepLabeler.FormatName(finding.Name) };
     }
+
+    /// <summary>Previews run together at the start, so in a retry, other changes can lie between a step and its preview.</summary>
+    private static string FormatOwnPreviews(ApprovalItem item) => string.Join(',', item.Steps.Select(step => step.PreviewedBy).OfType<int>());
 
     private static bool HasPreview(ApprovalItem item) => item.Steps.Any(s => !s.Fields.IsDefault && s.Fields.Any(f => f.Name == "preview"));
 
