@@ -43,6 +43,46 @@ public sealed class HostProgramTests
         string.Join(' ', uses.Where(use => use.IsSupported).Select(use => use.Name)).ShouldBe(expected);
     }
 
+    [Theory]
+    [InlineData("sudo nginx -t && sudo nginx -s reload", "nginx -s reload (as root)")]
+    [InlineData("apachectl configtest && apachectl graceful", "apachectl graceful")]
+    [InlineData("postfix check; postfix reload", "postfix reload")]
+    [InlineData("named-checkconf && rndc reload example.org", "rndc reload example.org")]
+    [InlineData("cd /srv/site; caddy validate && caddy reload", "cd /srv/site && caddy reload")]
+    [InlineData("sudo -u postgres /usr/lib/postgresql/16/bin/pg_ctl reload -D /db", "/usr/lib/postgresql/16/bin/pg_ctl reload -D /db (as postgres)")]
+    [InlineData("psql -c 'SELECT pg_reload_conf()'", "psql -c 'SELECT pg_reload_conf()'")]
+    [InlineData("supervisorctl reread && supervisorctl update", "supervisorctl reread, supervisorctl update")]
+    [InlineData("kill -HUP $(cat /run/app.pid)", "kill -HUP $(cat /run/app.pid)")]
+    [InlineData("pkill -HUP rsyslogd", "pkill -HUP rsyslogd")]
+    [InlineData("docker exec web nginx -s reload", "docker exec web nginx -s reload")]
+    [InlineData("/etc/init.d/nginx reload", "/etc/init.d/nginx reload")]
+    [InlineData("sudo sh -c 'nginx -s reload'", "nginx -s reload (as root)")]
+    [InlineData("haproxy -c -f /etc/haproxy/haproxy.cfg", "")]
+    [InlineData("nginx -s stop", null)]
+    [InlineData("nginx -s reload -g 'pid /run/other.pid;'", null)]
+    [InlineData("/home/web/nginx -s reload", null)]
+    [InlineData("kill -HUP 4711", null)]
+    [InlineData("kill -USR2 $(cat /run/app.pid)", null)]
+    [InlineData("pkill -HUP sshd", null)]
+    [InlineData("cd $(mktemp -d); caddy reload", null)]
+    [InlineData("sysctl -p", null)]
+    public void Read_EditAndReload_KeepsItsUndoIfTheReloadCanBeRepeated(string reload, string? expected)
+    {
+        var effects = HostCommandAnalyzer.AnalyzeWithTrees(CreateStep($"sed -i s/a/b/ /etc/app.conf; {reload}"));
+
+        var repeated = effects.Operations.Where(operation => operation.IsReloadCommand).Select(operation => operation.Target);
+        (effects.Problem is null ? string.Join(", ", repeated) : null).ShouldBe(expected, effects.Problem);
+    }
+
+    [Theory]
+    [InlineData("sed -i s/^BUCKET=.*/BUCKET=x/ /etc/app.env", true)]
+    [InlineData("sudo sed -i -e s/[a-z]*/b/ -e s/c/d/ /etc/app/*.conf && sudo systemctl reload app", true)]
+    [InlineData("sed -i 's/^BUCKET=.*/BUCKET=x/' /etc/app.env", false)]
+    [InlineData("sed -i s/a.*/b/ /etc/app.env && /opt/migrate", false)]
+    [InlineData("cp /a /b/*/", false)]
+    public void ExplainMissingUndo_AdvisesQuotes_OnlyIfTheyWouldGiveAnUndo(string text, bool expected) =>
+        (HostCommandAnalyzer.ExplainMissingUndo(CreateStep(text)) == HostCommandAnalyzer.QuotingAdvice).ShouldBe(expected);
+
     [Fact]
     public void Read_SameTextAsAnotherUserOrElsewhere_GetsItsOwnOperations()
     {

@@ -66,6 +66,8 @@ public sealed class UndoRequestBuilder(
         var newest = changes[0].Run;
         var titles = changes.DistinctBy(change => change.Run.Id).Select(change => change.Run.Plan.Title).Reverse();
         var parts = outline.BuildParts(finder.HasUnappliedRestore(changes));
+        var kept = later.Union(leftOut).ToList();
+        parts = [.. parts.Select(part => StayingChangeFinder.AddTo(part, changes, kept))];
         if (format.Supports(FormatFeature.RevivedUndo))
             parts = [.. parts.Select(part => revivals.AddEarlierUndo(part, changes, format.Supports(FormatFeature.SharedUndoObjects)))];
         var undo = new UndoableChanges(string.Join('\n', titles), parts, [])

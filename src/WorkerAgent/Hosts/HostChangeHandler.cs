@@ -196,7 +196,8 @@ internal sealed class HostChangeHandler(StepCommandRunner commands, ISandboxLaun
         && ListRunKeys(step.Planned.Undo).DefaultIfEmpty(key).All(HostChangeScript.IsValidRunKey);
 
     private static IEnumerable<string> ListRunKeys(PlannedUndo? undo) =>
-        undo?.ListRuns().Concat(undo.Assumed.IsDefault ? [] : undo.Assumed).Select(run => run.RunKey) ?? [];
+        undo?.ListRuns().Concat(undo.Assumed.IsDefault ? [] : undo.Assumed).Select(run => run.RunKey)
+            .Concat(undo.Staying.IsDefault ? [] : undo.Staying.Select(later => later.RunKey)) ?? [];
 
     /// <summary>A user cannot read the saved entries of another, so the host has to be told that some are restored first.</summary>
     private static string FormatSurvey(CommandInvocation invocation, PlannedUndo undo)

@@ -86,7 +86,7 @@ internal sealed class HostReport
 
     private static BoundedRegex LineRegex => field ??= new(
         """
-        ^( end | last | unchanged | reverted | (error|note|warning|acl|capabilities|attributes|uncertain|busy|tree|mounts)\t.+
+        ^( end | last | unchanged | reverted | (error|note|warning|acl|capabilities|attributes|uncertain|busy|tree|mounts|reload)\t.+
         | device\t[^\t]+\t[0-9]+ | space\t[^\t]+(\t[0-9]{1,18}){2} | (entry|interrupted)\t[0-9]{1,9} | token\t(-|[0-9a-f]{64})
         | verdict\t(none|confirmed|reverted|failed) | home\t.*
         | terminal | searched | offered | (nouser|stopped|unmerged)\t.+ | deletions\t[0-9]\t[0-9]{1,9} | deletes\t[0-9]\t.+

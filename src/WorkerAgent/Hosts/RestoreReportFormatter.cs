@@ -89,7 +89,8 @@ internal static class RestoreReportFormatter
             .Concat(report.GetLines("create").Select(line => $"create the link {line[0]}"))
             .Concat(report.GetLines("container").Select(line => line[0]))
             .Concat(report.GetLines("left").Select(line => $"leave container {line[0]} as it is"))
-            .Concat(report.GetLines("service").Select(FormatService));
+            .Concat(report.GetLines("service").Select(FormatService))
+            .Concat(report.GetLines("reload").Select(line => $"run {line[0]}"));
 
     private static string FormatChanges(HostReport report, StepExecution step, ImmutableArray<string> privatePaths)
     {

@@ -23,7 +23,7 @@ internal static partial class AssembledScriptSamples
     [
         "inspect", "save", "save file", "save trees", "restore", "observe", "undo", "sources", "check", "list", "limit", "open", "edit", "upload",
         "guard", "guard undo", "guarded undo", "inspection", "host test", "compose save", "compose list", "compose limit",
-        "git list", "git save", "git pull",
+        "git list", "git save", "git pull", "merging undo",
         "become", "typed sudo", "prompt", "search",
     ];
 
@@ -58,6 +58,7 @@ internal static partial class AssembledScriptSamples
     {
         var saved = CertifiedCallSamples.Get("save trees").Step;
         var guardedUndo = CertifiedCallSamples.Get("guard").Step with { Undo = CertifiedCallSamples.Get("undo").Step.Undo };
+        var undo = CertifiedCallSamples.Get("undo").Step;
         var compose = saved with
         {
             OnUnhealthy = OnUnhealthy.Wait,
@@ -80,6 +81,8 @@ internal static partial class AssembledScriptSamples
         {
             "guard undo" => GuardScript.CreateStep(guardedUndo, "1-0", Host),
             "guarded undo" => HostChangeScript.CreateStep(guardedUndo, "1-0", Host, isRollback: false),
+            "merging undo" => HostChangeScript.CreateStep(
+                undo with { Undo = undo.Undo! with { Staying = [new("3-0", 1, [Host.Name], [])] } }, "1-0", Host, isRollback: false),
             "inspection" => InspectionScript.CreateStep(saved with { Inspection = inspection }, Host),
             "host test" => InspectionScript.CreateStep(saved with { TestsHost = true }, Host),
             "compose save" => HostChangeScript.CreateStep(compose, "1-0", Host, isRollback: false),

@@ -22,6 +22,7 @@ public sealed class AssembledScriptTests
         ["inspection"] = "login_id lifetime requests automatic step",
         ["limit"] = "approved",
         ["list"] = "approved",
+        ["merging undo"] = "protected_reason hint anchored",
         ["observe"] = "max_bytes protected_reason",
         ["restore"] = "protected_reason hint anchored",
         ["sources"] = "max_bytes",

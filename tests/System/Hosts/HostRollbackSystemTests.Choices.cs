@@ -22,6 +22,57 @@ public sealed partial class HostRollbackSystemTests
         (await Site.RunOnWebAsync($"cd {folder}; cat a.conf b.conf data.bak")).Trim().ShouldBe("a=1\nb=3\norders");
     }
 
+    [Theory]
+    [InlineData("root")]
+    [InlineData("nobody")]
+    public async Task Undo_OlderRunOfTheSameFile_KeepsTheLaterChange_WhichCanStillBeUndone(string owner)
+    {
+        var folder = await CreateJobFolderAsync("printf 'a=1\\nb=1\\n' >app.conf; chmod 640 app.conf", owner);
+        var readFile = $"cat {folder}/app.conf; stat -c '%U %a' {folder}/app.conf";
+        var older = await ChangeAsync("signed", [$"sudo sed -i s/a=1/a=2/ {folder}/app.conf"]);
+        var newer = await ChangeAsync("signed", [$"sudo sed -i s/b=1/b=2/ {folder}/app.conf"]);
+
+        await Site.ApproveAsync(await Site.UndoAsync(older), "completed");
+        (await Site.RunOnWebAsync(readFile)).Trim().ShouldBe($"a=1\nb=2\n{owner} 640");
+
+        await Site.ApproveAsync(await Site.UndoAsync(newer), "completed");
+        (await Site.RunOnWebAsync(readFile)).Trim().ShouldBe($"a=1\nb=1\n{owner} 640");
+    }
+
+    [Fact]
+    public async Task Undo_LaterChangeOfAnotherUserStays_StopsBeforeItsApproval()
+    {
+        var folder = await CreateJobFolderAsync("echo a=1 >app.conf");
+        var older = await ChangeAsync("signed", [$"sed -i s/1/2/ {folder}/app.conf"]);
+        var newer = await ChangeAsync("signed", [$"echo b=1 | sudo tee -a {folder}/app.conf"]);
+
+        var undo = await Site.UndoAsync(older);
+
+        var stopped = await Site.Client.WaitUntilSettledAsync(undo);
+        await Site.Client.CancelSessionAsync(undo);
+        $"{stopped["state"]}".ShouldBe("paused");
+        stopped.ToJsonString().ShouldMention($"signed ... app.conf cannot be restored ... run {newer}");
+        (await Site.RunOnWebAsync($"cat {folder}/app.conf")).Trim().ShouldBe("a=2\nb=1");
+    }
+
+    [Fact]
+    public async Task Undo_SecondPartIsRetried_AsksWithItsDiff()
+    {
+        var folder = await CreateJobFolderAsync("echo a=1 >own.conf; echo b=1 >/etc/retried.conf");
+        var run = await ChangeAsync("signed", ["sudo sed -i s/1/2/ /etc/retried.conf", $"sed -i s/1/2/ {folder}/own.conf"]);
+        var undo = await Site.UndoAsync(run);
+        await Site.WaitForAsync(undo, "waiting_for_approval");
+        await Site.RunOnWebAsync("echo theirs=1 >>/etc/retried.conf");
+        await Site.ApproveAsync(undo, "paused");
+
+        await Site.Client.SendDirectiveAsync(undo, "retry");
+
+        await Site.WaitForAsync(undo, "waiting_for_approval");
+        (await Site.RunCliAsync("approvals", $"{undo}")).ShouldMatch(@"(?s)What would change.*\+b=1");
+        await Site.RunCliAsync("approve", $"{undo}");
+        await Site.WaitForAsync(undo, "completed");
+    }
+
     [Fact]
     public async Task UndoChoice_RestartIsLeftOut_IsNotRepeated()
     {

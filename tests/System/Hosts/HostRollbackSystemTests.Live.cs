@@ -24,6 +24,35 @@ public sealed partial class HostRollbackSystemTests
         await WaitForLimitAsync(768);
     }
 
+    [Theory]
+    [InlineData("sudo nginx -t && sudo nginx -s reload")]
+    [NightlyData("sudo kill -HUP $(cat /run/nginx.pid)")]
+    public async Task Undo_EditAndReloadInOneLine_RestoresAndReloads(string reload)
+    {
+        var run = await ChangeAsync("web-1", [$"{RaiseLimit} && {reload}"]);
+        await WaitForLimitAsync(7680);
+
+        var undo = await Site.UndoAsync(run);
+
+        await Site.WaitForAsync(undo, "waiting_for_approval");
+        (await Site.RunCliAsync("approvals", $"{undo}")).ShouldMatch(@"run (nginx -s reload|kill -HUP .*) \(as root\)");
+        await Site.ApproveAsync(undo, "completed");
+        await WaitForLimitAsync(768);
+    }
+
+    [Fact]
+    public async Task Rollback_ReloadByTheLoginUserAfterAnEditAsRoot_IsRepeatedAsThatUser()
+    {
+        await Site.RunOnWebAsync("""
+            printf '#!/bin/sh\necho $(id -un) $(cat /etc/monitrc) >>/tmp/monit.log\n' >/srv/monit; chmod 755 /srv/monit; echo 1 >/etc/monitrc
+            mkdir -p /run/local; mount --bind /run/local /usr/local/sbin; cp /srv/monit /usr/local/sbin/
+            """);
+
+        await ChangeAsync("web-1", ["sudo sed -i s/1/2/ /etc/monitrc && /usr/local/sbin/monit reload", "sudo mkdir /etc/nginx"], state: "failed");
+
+        (await Site.RunOnWebAsync("umount /usr/local/sbin; cat /tmp/monit.log")).Trim().ShouldBe("deploy 2\ndeploy 1");
+    }
+
     [Fact]
     public async Task Queue_FailsAfterItsOwnReload_ReloadsTheRestoredFile()
     {

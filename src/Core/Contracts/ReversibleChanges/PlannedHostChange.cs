@@ -70,6 +70,9 @@ public sealed record HostChangeItem(string Action, string Target, string Name = 
 {
     public const string Service = "service";
 
+    /// <summary>The verb of a service whose target is a command that reloads it, such as <c>nginx -s reload</c>.</summary>
+    public const string Run = "run";
+
     /// <summary>A path under the step's <c>files</c>.</summary>
     public const string Listed = "listed";
 

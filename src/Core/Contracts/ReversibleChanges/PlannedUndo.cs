@@ -50,8 +50,12 @@ public sealed record PlannedUndo(SessionId Run, string RunKey, ImmutableArray<in
     /// </summary>
     [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> DeletesKept { get; init; }
 
+    /// <summary>The later changes on the step's hosts that must outlast it. Default: none.</summary>
+    [Id(1440), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<StayingChange> Staying { get; init; }
+
     /// <summary>Whether the step needs <see cref="JobCapability"/>.</summary>
-    [JsonIgnore] public bool IsExtended => !Older.IsDefaultOrEmpty || !Assumed.IsDefaultOrEmpty || !Restarts.IsDefaultOrEmpty;
+    [JsonIgnore]
+    public bool IsExtended => !Older.IsDefaultOrEmpty || !Assumed.IsDefaultOrEmpty || !Restarts.IsDefaultOrEmpty || !Staying.IsDefaultOrEmpty;
 
     /// <summary>Lists all that the step reverses, newest first.</summary>
     public ImmutableArray<UndoneSteps> ListRuns() => [new(Run, RunKey, Steps, ConfirmedSteps), .. Older.IsDefault ? [] : Older];
@@ -80,6 +84,18 @@ public sealed record UndoneSteps(SessionId Run, string RunKey, ImmutableArray<in
 
     /// <summary>Returns the text for step digests, which must never change.</summary>
     public string Format() => $"{Run} {RunKey} {string.Join(',', Steps)} {string.Join(',', ConfirmedSteps)}";
+}
+
+/// <summary>A later change on hosts that an undo must not overwrite.</summary>
+/// <param name="RunKey">The name of its run's directory of saved copies on each host.</param>
+/// <param name="Step">The step of that run.</param>
+/// <param name="Hosts">The hosts that have the change.</param>
+/// <param name="Paths">The files that it changed, if the undo's user has no saved copies of them.</param>
+[GenerateSerializer, Alias("cavra.staying-change"), Immutable]
+public sealed record StayingChange(string RunKey, int Step, ImmutableArray<string> Hosts, ImmutableArray<string> Paths)
+{
+    /// <summary>Returns the text for step digests, which must never change.</summary>
+    public string Format() => FormattableString.Invariant($"{RunKey} {Step} {string.Join(',', Hosts)} {string.Join('\t', Paths)}");
 }
 
 /// <summary>A change that an undo leaves in place.</summary>
@@ -116,7 +132,7 @@ public sealed record UndoChoice(SessionId SessionId, string Name, ImmutableArray
     /// <summary>The value for <c>also_undo</c> or <c>leave_out</c>. Absent if the change cannot be undone.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? SelectionId { get; init; }
 
-    /// <summary>Why the change stays, or which part of it does.</summary>
+    /// <summary>Why the change stays, which part of it does, or which later change shares its files.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Detail { get; init; }
 }
 

@@ -73,7 +73,7 @@ internal static class StepActionReader
         var name = Path.HasExtension(operation.Target) ? Path.GetFileName(operation.Target) : operation.Target;
         return operation switch
         {
-            { IsContainer: true } or { IsExpandedOnHost: true } => null,
+            { IsContainer: true } or { IsExpandedOnHost: true } or { IsReloadCommand: true } => null,
             { Kind: HostOperationKind.Service, Name: "daemon-reload" } => new("reload", operation.Target, StepAction.Services),
             { Kind: HostOperationKind.Service } => new(operation.Name, ServiceIntent.RemoveSuffix(operation.Target), StepAction.Services),
             { Kind: HostOperationKind.Edit } or { Edit: not null } => new("edit", name, Files),

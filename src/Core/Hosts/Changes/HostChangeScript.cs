@@ -143,6 +143,8 @@ public static class HostChangeScript
             functions += ContainerItems.LoadSave(version) + ContainerItems.LoadRestore(version);
         if (isRollback || step.Undo is not null || (HasCheckouts(step) && requests.EndsWith("restore", StringComparison.Ordinal)))
             functions += (HasCheckouts(step) ? "" : version.Checkouts) + version.CheckoutRestore;
+        if (step.Undo is { Staying.IsDefaultOrEmpty: false })
+            functions += version.Load("merge");
         if (step is { Guard: not null, Rollback.Automatic: true })
             functions += version.GuardedProtection;
         if (step is { Guard: not null, Undo: not null })
@@ -194,7 +196,9 @@ public static class HostChangeScript
         if (undo is not { IsExtended: true })
             return "";
         var restarts = undo.Restarts.IsDefault ? [] : undo.Restarts;
+        var staying = undo.Staying.IsDefault ? [] : undo.Staying.RemoveAll(later => !later.Hosts.Contains(host.Name));
         return FormatList("older_runs", undo.Older, FormatRun)
+            + FormatList("staying_steps", staying, later => $"{later.RunKey}-{host.Name}\t{later.Step}\t{string.Join('\t', later.Paths)}")
             + FormatList("assumed_runs", undo.Assumed, FormatRun)
             + FormatList("redeployments", restarts.RemoveAll(item => !item.IsContainer), item => item.Target)
             + FormatList("restarts", restarts.RemoveAll(item => item.IsContainer), item => $"{item.Target}\t{item.Name}");

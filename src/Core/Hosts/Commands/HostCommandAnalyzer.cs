@@ -17,6 +17,10 @@ public static class HostCommandAnalyzer
 {
     private const string DefaultDirectory = "/work";
 
+    /// <summary>The explanation for a command that lacks only quotes.</summary>
+    public const string QuotingAdvice = "the host's shell can expand a wildcard in its expression. "
+        + "With that expression in single quotes, it can be undone. Through ssh, also put the whole command in double quotes";
+
     /// <summary>Analyzes one form of a step's command, without the policy's declared tools.</summary>
     public static HostCommandEffects Analyze(PlannedStep step, StepCommand command) => Analyze(step, command, []);
 
@@ -71,6 +75,8 @@ public static class HostCommandAnalyzer
     {
         if (!IsScript(step, step.Command))
             return null;
+        if (LacksOnlyQuotes(step))
+            return QuotingAdvice;
         var calls = HostCommand.Read(step.Command, []).Statements.Where(statement => !statement.IsRead).Select(statement => statement.Call);
         if (!calls.OfType<ProgramCall>().Any(call => HostPrograms.Find(call, FormatLevel.Newest)?.IsUndoExpected(call) == true))
             return null;
@@ -125,10 +131,23 @@ public static class HostCommandAnalyzer
 
     private static bool IsScript(PlannedStep step, StepCommand command) => ShellConnectors.Contains(step.Connector) && command.Edit is null;
 
-    private static HostCommandEffects AnalyzeTrees(PlannedStep step, HostCommand command, int level = 0)
+    private static bool LacksOnlyQuotes(PlannedStep step)
+    {
+        var command = HostCommand.Read(step.Command, []);
+        return AnalyzeTrees(step, command, FormatLevel.Newest).Problem is not null
+            && AnalyzeTrees(step, command, FormatLevel.Newest, quotesExpressions: true) is { Problem: null, Operations.IsEmpty: false } quoted
+            && !quoted.Operations.SelectMany(HostChangeItems.ListSaved).Any(HostPaths.IsProtected);
+    }
+
+    private static HostCommandEffects AnalyzeTrees(PlannedStep step, HostCommand command, int level = 0, bool quotesExpressions = false)
     {
         var directory = step.WorkingDirectory == DefaultDirectory ? PathPatternReader.StartDirectory : step.WorkingDirectory;
-        var effects = command.GetEffects(new(directory, step.Become) { ReadsTrees = true, Level = Math.Max(level, FormatFeature.Containers) });
+        var effects = command.GetEffects(new(directory, step.Become)
+        {
+            ReadsTrees = true,
+            Level = Math.Max(level, FormatFeature.Containers),
+            QuotesExpressions = quotesExpressions,
+        });
         return effects with { Operations = ExpandedChangeItems.JoinNewDirectories(effects.Operations) };
     }
 }

@@ -21,6 +21,12 @@ internal sealed record OperationContext(string? Directory, string? Account)
     /// <summary>The number of <c>sh -c</c> calls around the command.</summary>
     public int Depth { get; init; }
 
+    /// <summary>Whether to read an expression with a wildcard as if it were quoted, to find out whether quotes would help.</summary>
+    public bool QuotesExpressions { get; init; }
+
+    /// <summary>Whether the command has entered a directory that is not known.</summary>
+    public bool HasLostDirectory { get; init; }
+
     public OperationScope CreateScope() => new(Directory, Account, ReadsTrees);
 
     public OperationScope CreateScope(HostStatement statement, bool followsContainers = false) => new(Directory, Account, ReadsTrees)
@@ -139,7 +145,9 @@ internal sealed class OperationCollector
         if (statement.Call is null)
             return;
         var scope = _context.CreateScope(statement, HasContainers);
-        var call = scope.Resolve(statement.Call);
+        var call = scope.Resolve(_context.QuotesExpressions ? statement.Call.QuoteExpressions() : statement.Call);
+        if (!statement.IsRead && TryReadReload(call))
+            return;
         var program = call.Program;
         if (program.Length == 0)
             throw CreateUnknownCallError(call.Name.Value.Dynamic ? "a program" : call.Name.Text);
@@ -155,6 +163,24 @@ internal sealed class OperationCollector
             ReadInnerScript(script, call.Account ?? _context.Account);
         else
             ReadChange(call, scope);
+    }
+
+    private bool TryReadReload(ProgramCall call)
+    {
+        var account = call.Account ?? _context.Account;
+        if (ReloadCall.Read(call, account, _context.Directory, !_context.HasLostDirectory) is { } reload)
+        {
+            _operations.Add(reload with { Account = account, IsExpandedOnHost = _context.ReadsTrees });
+            if (ReloadCall.IsSignal(call))
+                _previewProblem ??= "the processes that it signals are known only at run time";
+        }
+        else if (!ReloadCall.IsConfigTest(call))
+        {
+            return false;
+        }
+
+        _isAtStart = false;
+        return true;
     }
 
     private void ReadInnerScript(StepCommand script, string? account)
@@ -186,7 +212,7 @@ internal sealed class OperationCollector
         string? directory = null;
         if (call is { Program: "cd", Arguments: [var operand] } && statement is { IsNested: false, IsPiped: false, Joiner: null })
             directory = scope.FindPath(operand);
-        _context = _context with { Directory = directory };
+        _context = _context with { Directory = directory, HasLostDirectory = directory is null };
         _isAtStart &= directory is not null;
         if (directory is not null)
             Add(new(HostOperationKind.EnterDirectory, directory), _context.Account);

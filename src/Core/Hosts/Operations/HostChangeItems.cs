@@ -74,8 +74,12 @@ public static class HostChangeItems
         ];
     }
 
-    private static string DescribeService(HostChangeItem item) =>
-        item.IsContainer ? ContainerItems.Describe(item) : $"the state of the service {item.Target}";
+    private static string DescribeService(HostChangeItem item) => item switch
+    {
+        { IsContainer: true } => ContainerItems.Describe(item),
+        { Name: HostChangeItem.Run } => $"the running configuration, by repeating {item.Target}",
+        _ => $"the state of the service {item.Target}",
+    };
 
     internal static string FormatProgramCapability(int level) => FormattableString.Invariant($"{PlannedHostChange.ProgramCapabilityPrefix}{level}");
 
@@ -95,5 +99,6 @@ public static class HostChangeItems
         .. (step.Undo?.ListRuns() ?? []).Select(run => $"undo {run.Format()}"),
         .. step.Undo is { Assumed.IsDefault: false } ? step.Undo.Assumed.Select(run => $"after {run.Format()}") : [],
         .. step.Undo is { Restarts.IsDefault: false } ? step.Undo.Restarts.Select(item => $"repeat {item.Name} {item.Target}") : [],
+        .. step.Undo is { Staying.IsDefault: false } ? step.Undo.Staying.Select(later => $"keep {later.Format()}") : [],
     ];
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Hosts.Checkouts;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Paths;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Operations;
 
@@ -76,6 +77,9 @@ public sealed record HostOperation(HostOperationKind Kind, string Target)
 
     public bool IsContainer => Kind == HostOperationKind.Service && Source.Length > 0;
 
+    /// <summary>Whether the target is a command that reloads a server, instead of the name of a service.</summary>
+    public bool IsReloadCommand => this is { Kind: HostOperationKind.Service, Name: HostChangeItem.Run, IsContainer: false };
+
     /// <summary>Returns whether any of the switches is set.</summary>
     public bool Has(string switches) => Switches.AsSpan().ContainsAny(switches);
 }
@@ -101,6 +105,10 @@ public sealed record HostCommandEffects(ImmutableArray<HostOperation> Operations
     public int Level { get; init; }
 
     public bool IsExpandedOnHost => Operations.Any(operation => operation.IsExpandedOnHost);
+
+    /// <summary>Whether the command only reloads servers with their own tools. Such a step can be its own rollback, and needs no copies.</summary>
+    public bool OnlyRunsReloads => Problem is null && Operations.Any(operation => operation.IsReloadCommand)
+        && Operations.All(operation => operation.IsReloadCommand || operation.Kind == HostOperationKind.EnterDirectory);
 
     internal static HostCommandEffects ForProblem(string problem) => new([], problem, problem);
 }

@@ -55,17 +55,32 @@ public sealed record HostWord
         var path => Literal is null ? path : path + "/",
     };
 
+    /// <summary>The word as typed, if wildcards are its only unknown parts.</summary>
+    private string? WildcardText { get; init; }
+
+    /// <summary>Returns the word with its wildcards as plain text.</summary>
+    internal HostWord Quote() => WildcardText is { } text ? FromText(text) : this;
+
     internal static HostWord FromText(string text) => new(ShellQuoting.QuoteAlways(text), text);
 
     internal static HostWord FromWord(UnexpandedWord word, ShellWordExpander expander)
     {
         var value = ExpandConstant(word);
         var pattern = value.Dynamic ? PathPatternReader.ReadPattern(word, ExpandConstant) : null;
-        return Rebuild(word, expander) with { Value = value, Pattern = pattern };
+        var texts = word.Pieces.Select(GetTypedText).ToList();
+        var typed = value.Dynamic && !texts.Contains(null) ? string.Concat(texts) : null;
+        return Rebuild(word, expander) with { Value = value, Pattern = pattern, WildcardText = typed };
 
         ShellWord ExpandConstant(UnexpandedWord part) =>
             expander.ExpandArguments([part]).Take(2).ToList() is [[var only]] ? only : UnknownValue;
     }
+
+    private static string? GetTypedText(ShellWordPiece piece) => piece.Kind switch
+    {
+        ShellWordPieceKind.Literal => piece.Text,
+        ShellWordPieceKind.Pattern => piece.Symbol,
+        _ => null,
+    };
 
     private static HostWord Rebuild(UnexpandedWord word, ShellWordExpander expander)
     {

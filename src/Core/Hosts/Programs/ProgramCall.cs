@@ -59,6 +59,20 @@ internal sealed record ProgramCall(HostWord Name, ImmutableArray<HostWord> Argum
         return inner?.Variables.Length == Variables.Length ? inner : this;
     }
 
+    /// <summary>Returns the call as if the expressions of <c>sed</c> and the name patterns of <c>find</c> were in quotes.</summary>
+    public ProgramCall QuoteExpressions()
+    {
+        var hasOption = Arguments.Any(word => word.Literal is "-e" or "--expression");
+        var firstOperand = Arguments.TakeWhile(word => word.Start.StartsWith('-')).Count();
+        return this with { Arguments = [.. Arguments.Select((word, index) => IsExpression(index) ? word.Quote() : word)] };
+
+        bool IsExpression(int index) => (Program, Arguments.ElementAtOrDefault(index - 1)?.Literal) switch
+        {
+            ("sed", "-e" or "--expression") or ("find", "-name" or "-iname" or "-path") => true,
+            _ => Program == "sed" && !hasOption && index == firstOperand,
+        };
+    }
+
     /// <summary>Also skips <c>env</c> and a <c>sudo</c> that sets variables. Returns null unless a host can repeat the call's words.</summary>
     public ProgramCall? SkipEnvironment()
     {

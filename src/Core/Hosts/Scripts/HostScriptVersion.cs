@@ -58,7 +58,7 @@ public sealed class HostScriptVersion
     internal string Restore => field ??= LoadParts(
         [
             "trees", "conflicts", "superseded", "tree-conflicts", "keep", "mounts",
-            "paths", "directories", "shared", "links", "permissions", "plan", "activate", "restore",
+            "paths", "directories", "shared", "links", "permissions", "plan", "activate", "reloads", "restore",
         ],
         level8: ["restore"]);
 

@@ -233,6 +233,7 @@ say_changes() {
   [ -z "$superseded_notes" ] || printf '%s\n' "${superseded_notes#?}"
   with_checkouts say_checkouts
   say_services
+  for_each say_reload "$reloads"
   with_containers say_containers
   printf '%s\n' "$conflicts"
   say token "$token"

@@ -4,6 +4,7 @@
 
 # list_restart NAME VERB: adds the line that a step would have recorded to `repeated`. A service that is down stays down.
 list_restart() {
+  [ "$2" != run ] || return 0
   read_service_state "$1"
   [ "$service_state" != inactive ] || return 0
   if has_systemd; then set -- "$(show_unit "$1" Id)" "$2"; fi
@@ -218,6 +219,7 @@ say_bystander() {
 }
 
 say_restart() {
+  [ "$2" != run ] || return 0
   read_service_state "$1"
   say repeat "$1" "$2" "$service_state"
 }

@@ -111,6 +111,7 @@ record_entry() {
   [ ! -e "$entry/units" ] || record_services
   [ ! -e "$entry/enabled" ] || record_enablement
   [ ! -e "$entry/targets" ] || record_containers
+  if [ -e "$entry/commands" ] && [ "$outcome" = complete ]; then mark commands.ran; fi
   if [ -n "$is_intact" ]; then mark intact; fi
   mark ended
 }
@@ -126,7 +127,7 @@ record() {
   while entry=$run/$((number += 1)) && [ -d "$entry" ]; do
     if ! read_step || [ "$entry_step" != "$step" ] || [ -e "$entry/done" ]; then continue; fi
     if [ ! -e "$entry/intact" ] || [ -e "$entry/services" ] || [ -e "$entry/enabled" ] || [ -e "$entry/targets" ]; then return; fi
-    if [ "$me" = 0 ] && [ -e "$entry/reload" ]; then return; fi
+    if [ -e "$entry/commands" ] || { [ "$me" = 0 ] && [ -e "$entry/reload" ]; }; then return; fi
   done
   say unchanged
 }

@@ -4,7 +4,8 @@
 # An undo can set these lists. Each line of the first two is "DIRECTORY STEPS REQUIRED_STEPS", for the runs to restore after this one and for
 # those that earlier calls restore. Each line of the third is "SERVICE VERB", for a later restart or reload to repeat.
 # The fourth has the Compose projects that were deployed later.
-older_runs='' assumed_runs='' restarts='' redeployments=''
+# Each line of the fifth is "DIRECTORY STEP PATH...", for a later change that stays.
+older_runs='' assumed_runs='' restarts='' redeployments='' staying_steps=''
 
 # with_containers FUNCTION: containers-restore.sh replaces this wherever the entries can have containers.
 with_containers() {
@@ -16,10 +17,15 @@ with_checkouts() {
   :
 }
 
+# with_staying FUNCTION: merge.sh replaces this in an undo with `staying_steps`.
+with_staying() {
+  :
+}
+
 # select_entries STEP|all|alone STEPS: sets `entries`, newest first. A step that used a service takes all STEPS with it, so that the service is
 # activated once, with all files restored. `alone` is like `all`, in an undo whose other steps restore nothing for the services here.
 select_entries() {
-  local number=0 own='' all='' entry_step takes_all=''
+  local number=0 own='' all='' entry_step name takes_all=''
   found='' newer=''
   case $1 in all | alone) takes_all=yes ;; esac
   [ ! -e "$base" ] || check_base
@@ -33,7 +39,9 @@ select_entries() {
     esac
     [ "$entry_step" = "$1" ] || continue
     own="$entry $own"
-    if [ -e "$entry/services" ] || [ -e "$entry/enabled" ] || [ -e "$entry/reload" ] || [ -e "$entry/targets" ]; then takes_all=yes; fi
+    for name in services enabled reload targets commands; do
+      [ ! -e "$entry/$name" ] || takes_all=yes
+    done
   done
   if [ -n "$takes_all" ]; then entries=$all; else entries=$own; fi
   if [ -n "$entries" ] && [ "$entries" = "$all" ]; then say last; fi
@@ -67,7 +75,10 @@ select_runs() {
   selected=$entries
   for_each add_run "$older_runs"
   entries=$selected
+  with_staying select_staying_steps
   [ "$scope" != undo ] || { find_superseded_records; find_dangling_links; }
+  with_staying merge_shared_files
+  plan_reloads
   plan_services
   with_containers plan_containers
   with_checkouts plan_checkouts
@@ -145,6 +156,7 @@ survey() {
   select_runs "$@"
   assumed=$newer
   find_conflicts
+  with_staying protect_staying_changes
   say_changes
 }
 
@@ -154,7 +166,7 @@ restore() {
   scope=$4 assumed='' staged='' stops=''
   select_runs "$@"
   stop_at_conflicts "$5"
-  [ -z "$services" ] || [ -d "$run" ] || create_run_directory
+  [ -z "$services$reloads" ] || [ -d "$run" ] || create_run_directory
   prepare_restore
   trap 'exit 143' HUP PIPE TERM
   trap end_failed_restore EXIT
@@ -172,7 +184,9 @@ restore() {
   reload_systemd
   [ -z "$services" ] || activate_services
   with_containers restore_containers
+  for_each run_reload "$reloads"
   trap - EXIT
+  with_staying finish_merge
   for entry in $entries; do close_entry; done
   [ -z "$entries$services" ] || rm -f -- "$run/running"
 }

@@ -7,6 +7,7 @@ save_service() {
   check_service "$1" "$2" || fail "$problem"
   case $2 in
     daemon-reload) mark reload ;;
+    run) printf '%s\n' "$1" >>"$entry/commands" ;;
     enable | disable) list_enablement >"$entry/enabled" ;;
     *)
       read_service_state "$unit"

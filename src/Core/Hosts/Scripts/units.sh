@@ -64,7 +64,7 @@ list_running_units() {
 check_service() {
   local properties=''
   unit=$1
-  [ "$2" != daemon-reload ] || return 0
+  case $2 in daemon-reload | run) return 0 ;; esac
   if [ "$1" = ssh ] && has_systemd && [ "$(show_unit ssh LoadState)" = not-found ]; then set -- sshd "$2"; fi
   if has_systemd && properties=$newline$(systemctl show -p Id,Type,RemainAfterExit,Transient -- "$1"); then
     unit=${properties#*"${newline}Id="}

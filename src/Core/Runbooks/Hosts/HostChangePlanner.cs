@@ -24,7 +24,7 @@ internal sealed class HostChangePlanner(PlanningContext context)
     public static bool CanInferRollback(PlannedStep step, PlanningRequest request) =>
         step is { Rollback: null, Irreversible: false, Omitted: null, Hosts.IsDefaultOrEmpty: false }
         && step.Terminal is not { Line.ReceivesState: true } && !PrivateValues.AreUsedBy(step)
-        && AnalyzeForUndo(step, request) is { Problem: null } effects
+        && AnalyzeForUndo(step, request) is { Problem: null, OnlyRunsReloads: false } effects
         && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
         && (!NeedsExplicitRollback(effects) || CanOfferUndo(step, effects, request))
         && effects.Operations.SelectMany(HostChangeItems.ListSaved).All(item => LockoutGuardPlanner.IsKnownToCluster(item, request))

@@ -37,6 +37,9 @@ internal static class HostPreviewRules
     /// <summary>Returns what the command's own text says about its files, services and user.</summary>
     public static PlannedHostChange CreateChange(PlannedStep step, HostCommandEffects effects, TimeSpan lifetime)
     {
+        // Nothing is saved for such a step, so its list of processes must not need the user who would save.
+        if (effects.OnlyRunsReloads && step.Rollback is not { Automatic: true })
+            effects = effects with { Operations = effects.Operations.RemoveAll(each => each.IsReloadCommand), Problem = "it reloads a server" };
         var saved = effects.Operations.SelectMany(HostChangeItems.ListSaved);
         var read = effects.Operations.SelectMany(HostChangeItems.ListRead).Distinct();
         var accounts = ListAccounts(effects).DefaultIfEmpty(step.Become).ToList();

@@ -16,7 +16,8 @@ internal sealed class HostRollbackInferrer : IRollbackInferrer, IMissingUndoRule
     public bool IsActivation(PlannedStep step)
     {
         // A known service has an automatic rollback, unless it is protected.
-        if (HostCommandAnalyzer.Analyze(step, step.Command).Operations.Any(operation => operation.Kind == HostOperationKind.Service))
+        var operations = HostCommandAnalyzer.Analyze(step, step.Command).Operations;
+        if (operations.Any(operation => operation is { Kind: HostOperationKind.Service, IsReloadCommand: false }))
             return false;
 
         // A written rollback would also start if only that read failed.

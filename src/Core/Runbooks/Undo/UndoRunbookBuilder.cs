@@ -44,7 +44,11 @@ public static class UndoRunbookBuilder
         }
 
         foreach (var restart in part.Undo.Restarts.IsDefault ? [] : part.Undo.Restarts.Take(MaxListedSteps))
-            sentences.Add($"This undo repeats the ticket's later {restart.Name} of {restart.Target}.");
+        {
+            var action = restart.Name == HostChangeItem.Run ? restart.Target : $"{restart.Name} of {restart.Target}";
+            sentences.Add($"This undo repeats the ticket's later {action}.");
+        }
+
         if (part is { IsWritten: true, Undo.Steps.IsEmpty: true })
             return $"This undo repeats a command of run {part.Undo.Run} to apply what it restores: {AdHocRunbookBuilder.FormatStepName(part.Steps[0].Name)}";
         // The approvers of the undo may have no access to these runs, so their commands are not named.

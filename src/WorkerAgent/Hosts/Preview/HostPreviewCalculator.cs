@@ -78,7 +78,7 @@ internal sealed class HostPreviewCalculator
         if (_privacy is not null)
             files = files.ConvertAll(file => AddNames(file.Path, _privacy.Review(file.Path, file.Before), _privacy.Review(file.Path, file.After)));
         var services = _operations.Where(operation => operation.Kind == HostOperationKind.Service)
-            .Select(operation => $"{operation.Name} service {operation.Target}");
+            .Select(operation => operation.IsReloadCommand ? $"run {operation.Target}" : $"{operation.Name} service {operation.Target}");
         var otherChanges = renames.Select(rename => $"rename {rename.Source} to {rename.Destination}")
             .Concat(tree.DirectoryChanges.Select(change => change.Description)).Concat(services);
         var warning = HomeWarning.Format(_owner, _report, files);

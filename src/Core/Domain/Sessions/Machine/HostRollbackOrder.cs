@@ -33,7 +33,8 @@ internal static class HostRollbackOrder
             return [];
         var earlier = FindStepsOnSameHosts(step, steps).Where(other => other.Number < step.Number).ToList();
         // If an earlier step stopped the service, that step's rollback activates it.
-        var activates = ListServices(step, "restart", "reload", "stop").Any(service => !earlier.Exists(other => Stops(other, service)));
+        var activates = ListServices(step, "restart", "reload", "stop", HostChangeItem.Run)
+            .Any(service => !earlier.Exists(other => Stops(other, service)));
         var files = earlier.Where(other => !RestoresServices(other)).TakeWhile(other => activates || IsRestoredOnHosts(other)).ToList();
         // An activation waits for the older version of this step's file, which cannot come back before this one.
         if (files.Exists(other => ListPaths(other).Intersect(ListPaths(step), StringComparer.Ordinal).Any()))

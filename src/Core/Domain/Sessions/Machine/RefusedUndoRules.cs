@@ -3,6 +3,7 @@ using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
@@ -16,7 +17,9 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static class RefusedUndoRules
 {
     private const string ImpossibleRuleId = "undo.impossible";
+    private const string QuotesRuleId = "undo.quotes";
     private const string UncheckedRuleId = "inspection.failed";
+    private const string KeptDataRuleId = "undo.keeps-data";
     private const string RemoteRuleId = "undo.remote-unknown";
 
     /// <summary>Returns whether the step ran unsaved anywhere. Rollbacks then treat it as a step without one.</summary>
@@ -79,7 +82,8 @@ internal static class RefusedUndoRules
         var reported = new HashSet<(int Line, string Rule)>();
         foreach (var step in numbers.Select(number => session.Plan.Steps[number - 1]))
         {
-            RuleHit?[] hits = [FindApprovalRule(session, step) ?? FindMissingUndoRule(session, step), FindDownloadRule(session, step)];
+            RuleHit?[] hits =
+                [FindApprovalRule(session, step) ?? FindMissingUndoRule(session, step), FindDownloadRule(session, step), FindKeptDataRule(step)];
             foreach (var hit in hits.OfType<RuleHit>())
             {
                 if (reported.Add((step.LineNumber, hit.Id)) && !rules.Contains(hit))
@@ -155,11 +159,18 @@ internal static class RefusedUndoRules
     }
 
     private static RuleHit? FindMissingUndoRule(Session session, PlannedStep step) =>
-        ExplainMissingUndo(session, step) is { } reason ? new(ImpossibleRuleId, $"`{step.Name}` has no automatic undo: {reason}.") : null;
+        ExplainMissingUndo(session, step) is { } reason
+            ? new(reason == HostCommandAnalyzer.QuotingAdvice ? QuotesRuleId : ImpossibleRuleId, $"`{step.Name}` has no automatic undo: {reason}.")
+            : null;
 
     private static RuleHit? FindDownloadRule(Session session, PlannedStep step) =>
         HostChangeRules.IsRestoredOnHosts(step) && !LacksUndo(session, step) && DownloadFinder.HasDownload(step.Command)
             ? new(RemoteRuleId, "A download's effect on the remote side is unknown. An undo restores only the local files.")
+            : null;
+
+    private static RuleHit? FindKeptDataRule(PlannedStep step) =>
+        step is { Rollback.Automatic: true, Cluster: not null } && KubeEditFinder.MayCreateStorage(step.Command)
+            ? new(KeptDataRuleId, "A rollback or undo keeps any new namespace, volume claim or CRD, because it can hold data.")
             : null;
 
     private static bool IsUnstarted(StepProgress progress) => !progress.Dispatched || progress is { IsAhead: true, ActedBefore: false }

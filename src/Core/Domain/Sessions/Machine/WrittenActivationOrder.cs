@@ -65,7 +65,8 @@ internal static class WrittenActivationOrder
         public bool HasContent { get; } = hasContent;
 
         public bool IsActivation { get; } = IsWrittenActivation(step)
-            || step.HostChange?.Items.Any(item => item is { Action: HostChangeItem.Service, Name: "restart" or "reload" or "daemon-reload" }) == true;
+            || step.HostChange?.Items.Any(
+                item => item is { Action: HostChangeItem.Service, Name: "restart" or "reload" or "daemon-reload" or HostChangeItem.Run }) == true;
 
         public HashSet<string> Places { get; } = [.. ListPlaces(step)];
 

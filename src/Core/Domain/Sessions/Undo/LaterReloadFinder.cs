@@ -76,7 +76,8 @@ internal static class LaterReloadFinder
             return false;
         if (!ReloadDetector.IsRepeatable(step))
             return ActivationRules.IsOwnRollback(step) && !ReloadDetector.IsRestartOrReload(step) && !StepEffectAnalyzer.HasEmptyRollback(step);
-        return step.Hosts.IsDefaultOrEmpty || HostCommandAnalyzer.Analyze(step, step.Command) is not { Problem: null, Operations.IsEmpty: false };
+        return step.Hosts.IsDefaultOrEmpty
+            || HostCommandAnalyzer.Analyze(step, step.Command) is not { Problem: null, Operations.IsEmpty: false, OnlyRunsReloads: false };
     }
 
     private static ImmutableArray<string?> ListHosts(PlannedStep step, StepProgress progress) => RunChange.ToHosts(

@@ -2,6 +2,7 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Undo;
@@ -45,8 +46,11 @@ internal static class LaterRestartFinder
     private static IEnumerable<LaterRestart> ListRestarts(Session run) =>
         from step in run.Plan.Steps
         where run.Steps[step.Number - 1] is { Dispatched: true, Hosts.IsEmpty: false } && UndoableChangeFinder.IsChange(step)
-        from operation in HostCommandAnalyzer.Analyze(step, step.Command).Operations.Concat(ListDeployments(step))
-        where operation is { Kind: HostOperationKind.Service, Name: "start" or "restart" or "reload" }
+        let effects = HostCommandAnalyzer.Analyze(step, step.Command)
+        // LaterReloadFinder repeats such a step as it is.
+        where !effects.OnlyRunsReloads || !ReloadDetector.IsRepeatable(step)
+        from operation in effects.Operations.Concat(ListDeployments(step))
+        where operation is { Kind: HostOperationKind.Service, Name: "start" or "restart" or "reload" or HostChangeItem.Run }
         from host in run.Steps[step.Number - 1].Hosts.Values
         where host.MayHaveActed || host.State == StepState.RolledBack
         let restart = new LaterRestart(new(run, step, [host.Host]), host.Host, operation)
@@ -63,7 +67,7 @@ internal static class LaterRestartFinder
 internal sealed record LaterRestart(RunChange Source, string Host, HostOperation Operation)
 {
     /// <summary>The action that repeats it.</summary>
-    public HostChangeItem Item => new(
+    public HostChangeItem Item => Operation.IsReloadCommand ? new(HostChangeItem.Service, Operation.Target, HostChangeItem.Run) : new(
         HostChangeItem.Service,
         Operation.Target.EndsWith(".service", StringComparison.Ordinal) ? Path.GetFileNameWithoutExtension(Operation.Target) : Operation.Target,
         Operation.Name == "reload" ? "reload" : "restart",

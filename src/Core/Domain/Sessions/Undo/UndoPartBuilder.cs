@@ -148,7 +148,7 @@ internal sealed class UndoPartBuilder
     /// <summary>A host leaves a restarted service running if the whole undo restores nothing that it could read.</summary>
     private static bool RepeatsNoRestart(UndoPart part) => part.Undo.IsSelfContained && part.Steps.SelectMany(step => step.HostChange?.Items ?? [])
         .Where(item => item.IsChangedPath || item.Action == HostChangeItem.Service)
-        .All(item => item is { Action: HostChangeItem.Service, Name: "restart" or "reload", IsContainer: false });
+        .All(item => item is { Action: HostChangeItem.Service, Name: "restart" or "reload" or HostChangeItem.Run, IsContainer: false });
 
     private static PlannedStep RemoveHosts(RunChange change) => change.Step with
     {

@@ -31,7 +31,7 @@ internal sealed class UndoWarningFormatter(List<RunChange> undone)
         }
 
         if (unnamed.Count > 0)
-            yield return $"These later commands are not reversed, so their effects stay live: {FormatChanges(unnamed)}.";
+            yield return $"These later commands are not reversed, so their effects stay live unless a preview warns otherwise: {FormatChanges(unnamed)}.";
     }
 
     private string FormatChanges(List<RunChange> changes)

@@ -1,3 +1,5 @@
+using Cavra.Actors.Domain.Sessions.Machine;
+
 namespace Cavra.Actors.Domain.Sessions.Undo;
 
 /// <summary>
@@ -30,25 +32,45 @@ internal static class UnselectedChangeFinder
         return reasons;
     }
 
+    /// <summary>A line has one checkbox for all of its hosts, so its copies stay together.</summary>
     private static void AddOlderVersions(Dictionary<RunChange, string> reasons, List<RunChange> reversible, List<RunChange> leftOut)
     {
-        foreach (var change in reversible.Where(change => !reasons.ContainsKey(change)))
+        foreach (var copies in reversible.GroupBy(change => change.SelectionId, StringComparer.Ordinal))
         {
-            if (leftOut.Concat(reasons.Keys).FirstOrDefault(kept => kept.Follows(change) && kept.MayShareObjects(change)) is { } newer)
-                reasons[change] = $"{newer.Label} may have changed the same data, and stays";
+            var reason = copies.Select(change => reasons.GetValueOrDefault(change)).FirstOrDefault(text => text is not null)
+                ?? DescribeSharing([.. copies], leftOut.Concat(reasons.Keys));
+            foreach (var change in copies.Where(_ => reason is not null))
+                reasons.TryAdd(change, reason!);
         }
     }
 
-    /// <summary>An older version can come back only after the newer ones, so those are selected with it.</summary>
+    /// <summary>Names a staying change that follows one of the copies on the same data, and the hosts on which it does. Null if none does.</summary>
+    public static string? DescribeSharing(List<RunChange> copies, IEnumerable<RunChange> staying)
+    {
+        var pairs = (
+            from newer in staying
+            from change in copies
+            where newer.Follows(change) && newer.MayShareObjects(change)
+            select (Newer: newer, Hosts: newer.Hosts.Intersect(change.Hosts).OfType<string>())).ToList();
+        if (pairs.Count == 0)
+            return null;
+        var hosts = pairs.Where(pair => pair.Newer.SelectionId == pairs[0].Newer.SelectionId).SelectMany(pair => pair.Hosts)
+            .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
+        var place = hosts.Count == 0 ? "" : $" on {PauseMessages.FormatNameList(hosts)}";
+        return $"{pairs[0].Newer.Label} may have changed the same data{place}, and stays";
+    }
+
+    /// <summary>The newer versions that were not left out are selected with an older one.</summary>
     private static void RemoveSelected(Dictionary<RunChange, string> reasons, List<RunChange> reversible, IReadOnlyCollection<string> selectionIds)
     {
         var selected = new List<RunChange>();
-        foreach (var change in Enumerable.Reverse(reversible).Where(reasons.ContainsKey))
+        var lines = Enumerable.Reverse(reversible).Where(reasons.ContainsKey).GroupBy(change => change.SelectionId, StringComparer.Ordinal);
+        foreach (var copies in lines.ToList())
         {
-            if (!selectionIds.Contains(change.SelectionId) && !selected.Exists(older => change.Follows(older) && change.MayShareObjects(older)))
-                continue;
-            selected.Add(change);
-            reasons.Remove(change);
+            if (selectionIds.Contains(copies.Key) || DescribeSharing(selected, copies) is not null)
+                selected.AddRange(copies);
         }
+
+        selected.ForEach(change => reasons.Remove(change));
     }
 }
