@@ -64,7 +64,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
                 PrintInspection(step, payload);
                 break;
             case "approval.requested":
-                foreach (var rule in payload.Rules.Where(rule => rule.Id == "inspection.failed"))
+                foreach (var rule in payload.Rules.Where(rule => rule.Id is "inspection.failed" or "undo.quotes"))
                     PrintStatus(rule.Reason);
                 PrintStatus($"waiting for approval ({payload.Quorum}): {CliExecutable.Name} approve {run.Id}");
                 break;

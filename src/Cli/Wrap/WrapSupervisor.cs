@@ -16,6 +16,8 @@ internal sealed class WrapSupervisor(ApiCommandContext interruptible, WrapFolder
 {
     internal const int NotFoundExitCode = 127;
 
+    private const int MaxCheckedRuns = 1000;
+
     private static readonly TimeSpan NoticeInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan UpkeepInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(30);
@@ -149,6 +151,24 @@ internal sealed class WrapSupervisor(ApiCommandContext interruptible, WrapFolder
         }
     }
 
+    private static async Task<bool> HasUndoAsync(ApiCommandContext call, string ticket, List<SessionView> runs)
+    {
+        long[] ended = [.. runs.Where(run => run.CompletedAt is not null).Select(run => run.SessionId).Take(MaxCheckedRuns)];
+        if (ended.Length == 0)
+            return false;
+        try
+        {
+            var request = new UndoPreviewRequest { TicketId = ticket, SessionIds = ended };
+            var offer = await call.Client.Executions.Undo.Preview.PostAsync(request, call.CancellationToken);
+            return offer.Changes.Any(change => change.SelectionId.Length > 0);
+        }
+        catch (CliFailureException error) when (error.Details.Status is >= 400 and < 500)
+        {
+            // Changes that are too many or too varied for one undo can still be undone in parts.
+            return error.Details.Status is 400 or 422;
+        }
+    }
+
     private async Task FinishTicketAsync(ApiCommandContext call, string ticket, bool hasChanges)
     {
         var runs = new WrappedRuns(call, settings);
@@ -162,7 +182,7 @@ internal sealed class WrapSupervisor(ApiCommandContext interruptible, WrapFolder
                 : $"cavra: run {run.SessionId} has started, and was not withdrawn. To follow it: {CliExecutable.Name} run watch {run.SessionId}");
         }
 
-        if (hasChanges && (await runs.ListAsync(ticket, onlyChanges: true)).Exists(run => run.State is "completed" or "failed"))
+        if (hasChanges && await HasUndoAsync(call, ticket, await runs.ListAsync(ticket, onlyChanges: true)))
             call.Printer.PrintStatus($"cavra: to undo the changes: {CliExecutable.Name} run undo --all {ShellQuoting.Quote(ticket)}");
         var isOwn = OwnsTicket || ticket != settings.Ticket;
         if (isOwn && !isActive && await InvestigationResolver.FindLatestForTicketAsync(call, ticket, openOnly: true) is { } open)

@@ -42,6 +42,19 @@ public sealed partial class WrapTests : IClassFixture<WrapFixture>, IDisposable
     }
 
     [Fact]
+    public async Task Script_EditWithAnUnquotedWildcard_IsOfferedNoUndo_ButToldToQuoteIt()
+    {
+        await _program.ReadHostAsync($"echo BUCKET=old >{_program.Name}");
+
+        var result = await _program.RunScriptAsync("ssh web-1 sed -i 's/^BUCKET=.*/BUCKET=x/' $N");
+
+        result.ExitCode.ShouldBe(0, result.Error);
+        result.Error.ShouldMention("no automatic undo ... single quotes");
+        result.Error.ShouldNotContain("run undo");
+        _program.Requests.ShouldHaveSingleItem().ToJsonString().ShouldContain("single quotes");
+    }
+
+    [Fact]
     public async Task UnsupportedCalls_AreRefusedBeforeAnyoneIsAsked_WithWhatToUse()
     {
         (string Call, string Advice)[] calls =

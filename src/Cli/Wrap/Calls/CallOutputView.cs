@@ -64,6 +64,8 @@ internal sealed class CallOutputView(CallContext context, long run, string ticke
                 PreviewTail = KeepEnd(PreviewTail + payload.Data, 2000);
                 break;
             case "approval.requested":
+                foreach (var rule in payload.Rules.Where(rule => rule.Id == "undo.quotes"))
+                    PrintStatus(rule.Reason);
                 PrintStatus($"waiting for approval of run {run} (ticket {ticket}): {context.FormatLink(run)}");
                 break;
             case "approval.vote" when !payload.Approved:
