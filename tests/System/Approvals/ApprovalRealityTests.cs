@@ -15,6 +15,9 @@ public sealed class ApprovalRealityTests(ScenarioTargets targets, ITestOutputHel
     // The first three have the named situations. The others add a success and a failure of each kind.
     private static readonly int[] DefaultSeeds = [1317, 3295, 6061, 10, 50, 6, 14, 7, 55, 11, 155, 12, 16, 20];
 
+    // One merge for each caller, a refusal, and a dialog that unchecks the older changes.
+    private static readonly int[] PartialUndoSeeds = [20, 13, 6, 3, 1, 4];
+
     public static TheoryData<int[]> ListBatches()
     {
         if (Environment.GetEnvironmentVariable(Variable) is not { Length: > 0 } selection)
@@ -44,6 +47,21 @@ public sealed class ApprovalRealityTests(ScenarioTargets targets, ITestOutputHel
         Assert.True(failures.Count == 0, $"{failures.Count} of {trials.Length} seeds failed:\n{string.Join('\n', failures.Select(FormatFailure))}");
         if (seeds.SequenceEqual(DefaultSeeds))
             AssertCoverage(trials);
+    }
+
+    [Fact]
+    public async Task UndoDialogs_OfGeneratedJobsOnTwoHosts_ComeTrue()
+    {
+        Assert.SkipWhen(ScenarioTargets.SkipReason is not null, ScenarioTargets.SkipReason ?? "");
+        var seeds = PartialUndoSeeds.Union(Enumerable.Range(1, NightlyRun.IsActive ? MaxSeedsPerTest : 0));
+        var trials = seeds.Select(seed => new PartialUndoTrial(targets, seed)).ToList();
+
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ScenarioTargets.MaxConcurrentScenarios };
+        await Parallel.ForEachAsync(trials, options, async (trial, _) => await trial.RunAsync());
+
+        trials.ForEach(trial => output.WriteLine($"{trial.Caller}: {trial.Outcome}"));
+        PartialUndoTrial.Callers.ShouldBeSubsetOf(trials.Where(trial => trial.Outcome == "merged").Select(trial => trial.Caller));
+        trials.ShouldContain(trial => trial.Outcome == "refused");
     }
 
     private static string FormatFailure(ScenarioTrial trial) =>

@@ -21,6 +21,9 @@ public sealed class ScenarioTargets : IAsyncLifetime
     internal const string ClusterName = "prod-eu";
     internal const int MaxConcurrentScenarios = 6;
 
+    /// <summary>Two hosts without systemd, for changes to the same path on both.</summary>
+    internal static readonly string[] PlainHosts = ["one", "two"];
+
     private const string WebHost = "web";
 
     private const string AddUnits = """
@@ -92,6 +95,17 @@ public sealed class ScenarioTargets : IAsyncLifetime
         ["host_keys"] = hasDocker ? _dockerEntry["host_keys"]!.DeepClone() : new JsonArray(_hosts![WebHost].HostKey),
     });
 
+    internal Task AddPlainHostAsync(string name, string host) => PutAsync($"hosts/{name}", new JsonObject
+    {
+        ["environment"] = "prod",
+        ["address"] = _hosts![host].Address,
+        ["user"] = "deploy",
+        ["key_credential"] = "cred-web",
+        ["host_keys"] = new JsonArray(_hosts[host].HostKey),
+    });
+
+    internal async Task<string> RunOnPlainHostAsync(string host, string script) => (await _hosts!.RunCommandAsync(host, $"set -e; {script}")).Output;
+
     internal Task AddDatabaseAsync(string name, bool isPostgres) => PutAsync($"databases/{name}", new JsonObject
     {
         ["environment"] = "prod",
@@ -139,7 +153,11 @@ public sealed class ScenarioTargets : IAsyncLifetime
 
     private async Task StartWebHostAsync()
     {
-        _hosts = await SshHostFixture.StartAsync(new SshHostOptions(WebHost) { Sudoers = "Defaults !fqdn\ndeploy ALL=(ALL) NOPASSWD: ALL" });
+        _hosts = await SshHostFixture.StartAsync(
+        [
+            new SshHostOptions(WebHost) { Sudoers = "Defaults !fqdn\ndeploy ALL=(ALL) NOPASSWD: ALL" },
+            .. PlainHosts.Select(name => new SshHostOptions(name)),
+        ]);
         await SetupProgramRunner.RunAsync(_hosts[WebHost].Root, "sh", "-ec", AddUnits);
         _systemd = await HostSystemd.BootAsync(_hosts, WebHost);
         await RunOnHostAsync(FillHome, hasDocker: false);
