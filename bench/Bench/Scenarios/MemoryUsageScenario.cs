@@ -48,7 +48,8 @@ internal sealed class MemoryUsageScenario : IScenario
                         TicketId = "X",
                         RunbookId = "rb-bench-noop",
                         EnvironmentProfile = EnvironmentProfile.DevFlex,
-                    }
+                    },
+                    CancellationToken.None
                 )
             ).Plan!;
             var ids = host.Services.GetRequiredService<ISessionIdGenerator>();

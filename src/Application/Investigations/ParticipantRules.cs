@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Application.Investigations;
 
 /// <summary>
-/// Decides whose commands without a ticket go to an investigation. Whoever joins it does so everywhere. Whoever only names its ticket in a
+/// Decides whose commands without a ticket go to an investigation. Joining applies everywhere. A user who only names its ticket in a
 /// command visits it from that terminal, so that the ticket's undo does not reverse unrelated work.
 /// </summary>
 internal static class ParticipantRules

@@ -188,7 +188,7 @@ public sealed class DoCommandStreamTests
         }
 
         (await exit).ShouldBe(sent is null ? ExitCodes.Usage : 0, cli.Error);
-        (api.Requests.Any() ? ReadSentCommand(api) : null).ShouldBe(sent);
+        (api.Requests.IsEmpty ? null : ReadSentCommand(api)).ShouldBe(sent);
     }
 
     [Theory]

@@ -148,6 +148,7 @@ public sealed class AnsibleVariableFileTests
             using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
             using var ansible = Process.Start(new ProcessStartInfo(program, ["-i", Path.Combine(root.FullName, source), "--list"])
             {
+                UseShellExecute = false,
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,

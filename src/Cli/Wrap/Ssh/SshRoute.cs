@@ -23,26 +23,26 @@ internal sealed partial record SshRoute(string? Jump, string? ProxyCommand, stri
         if (arguments.ConfigFile is null or "none" or "/dev/null")
             return route;
 
-        var settings = await ReadSettingsAsync(context, arguments.ConfigFile, typed);
+        var resolved = await ReadSettingsAsync(context, arguments.ConfigFile, typed);
         (string Name, string Own)[] expected = [("hostname", host.Address), ("port", host.Port.ToText()), ("user", host.User)];
         var different = Array.FindAll(expected, setting => !IsSame(setting.Name, setting.Own));
-        var defaults = different.Length > 0 ? await ReadSettingsAsync(context, "none", typed) : settings;
+        var defaults = different.Length > 0 ? await ReadSettingsAsync(context, "none", typed) : resolved;
         foreach (var (name, own) in different)
         {
             // A file that sets an address also means the default port.
             if (IsSetByFile(name) || (name == "port" && IsSetByFile("hostname")))
             {
-                throw new CliFailureException($"{arguments.ConfigFile} gives {typed.Name} the {name} {settings[name].FirstOrDefault()}, but Cavra's "
+                throw new CliFailureException($"{arguments.ConfigFile} gives {typed.Name} the {name} {resolved[name].FirstOrDefault()}, but Cavra's "
                     + $"{host.Name} has {own}, so nothing was sent. To use Cavra's host, leave -F out.");
             }
         }
 
         return arguments.HasJump
             ? route
-            : route with { Jump = settings["proxyjump"].FirstOrDefault(), ProxyCommand = settings["proxycommand"].FirstOrDefault() };
+            : route with { Jump = resolved["proxyjump"].FirstOrDefault(), ProxyCommand = resolved["proxycommand"].FirstOrDefault() };
 
         bool IsSame(string name, string? value) => string.Equals(
-            settings[name].FirstOrDefault(), value, name == "hostname" ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal);
+            resolved[name].FirstOrDefault(), value, name == "hostname" ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal);
 
         bool IsSetByFile(string name) => !IsSame(name, defaults[name].FirstOrDefault());
     }

@@ -15,7 +15,7 @@ public static class CloudKeySecrets
 
     private static readonly FrozenSet<string> SecretWords = ToSet("KEY KEYS APIKEY AUTH PW PIN PAT SAS SIGNATURE SALT COOKIE DSN");
 
-    // What a name such as TOKEN_FILE says about a secret is not the secret.
+    // A variable such as TOKEN_FILE describes a secret, but does not contain it.
     private static readonly FrozenSet<string> PropertyWords =
         ToSet("FILE PATH DIR TYPE NAME REGION PREFIX VERSION SIZE LENGTH EXPIRATION DURATION LIFETIME TIMEOUT TTL");
 

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>What a path refers to, after links are followed.</summary>
+/// <summary>The kind of a path, after links are followed.</summary>
 public enum InventoryEntryKind
 {
     Missing,
@@ -42,7 +42,7 @@ public sealed class AnsibleInventoryFiles
     private int _entryCount;
     private long _totalBytes;
 
-    /// <summary>Creates an inventory that has nothing beside it.</summary>
+    /// <summary>Creates an inventory without variable files.</summary>
     public AnsibleInventoryFiles(byte[] content) => _sources.Add(new("", content));
 
     private AnsibleInventoryFiles() => IsDirectory = true;
@@ -55,7 +55,7 @@ public sealed class AnsibleInventoryFiles
     /// <summary>Why some of the files are missing, or null if all were collected.</summary>
     internal string? Problem { get; private set; }
 
-    /// <summary>Collects the variables beside an inventory file.</summary>
+    /// <summary>Collects the variables next to an inventory file.</summary>
     public static async Task<AnsibleInventoryFiles> FromFileAsync(IInventoryFileSystem files, string directory, byte[] content)
     {
         var inventory = new AnsibleInventoryFiles(content);

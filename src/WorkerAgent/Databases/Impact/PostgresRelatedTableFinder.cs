@@ -71,7 +71,7 @@ internal sealed class PostgresRelatedTableFinder(CatalogReader catalog)
 
     /// <summary>Returns the tables without their sizes, or null if they are unknown.</summary>
     /// <param name="written">A table as the statement names it.</param>
-    /// <param name="table">What the statement does with that table.</param>
+    /// <param name="table">The statement's effect on that table.</param>
     internal async Task<List<TableImpact>?> FindAsync(
         SchemaStatement statement, string written, TableImpact table, CancellationToken cancellationToken)
     {

@@ -54,7 +54,7 @@ internal sealed class FileEffects(WorkerFiles files, Func<ShellWord, IEnumerable
         }
     }
 
-    /// <summary>An unknown program may fill what it names, and the directory that it runs in. What it has not created fails a transfer.</summary>
+    /// <summary>An unknown program may write to its arguments and its working directory. If it does not create a source, the transfer fails.</summary>
     public void RecordBuild(List<ShellWord> arguments)
     {
         files.AddBuild();

@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Clouds.Transfers;
 
-/// <summary>What is known about the folder that a step brings.</summary>
+/// <summary>The known contents of a step's folder.</summary>
 /// <param name="Scripts">The text of its shell scripts, by path within the folder.</param>
 /// <param name="MayContain">Whether a path within the folder may exist.</param>
 internal sealed record SentFolder(IReadOnlyDictionary<string, string> Scripts, Func<string, bool> MayContain)
