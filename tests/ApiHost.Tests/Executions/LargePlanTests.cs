@@ -59,7 +59,7 @@ public sealed class LargePlanTests(ApiFixture fixture)
         JsonNode.DeepEquals(JsonNode.Parse((string)result["content"]![0]!["text"]!), result["structuredContent"]).ShouldBeTrue();
         var steps = result["structuredContent"]!["steps"]!.AsArray();
         steps.Count.ShouldBe(HostCount * StepsPerHost);
-        steps[^1]!.AsObject().Select(field => field.Key).ShouldBe(["step_number", "name", "state", "hosts", "effect"]);
+        steps[^1]!.AsObject().Select(field => field.Key).ShouldBe(["step_number", "name", "state", "hosts", "effect", "connector"]);
         ((string)steps[^1]!["name"]!).ShouldBe("Prüfen \"8\" password=*** (web-100)");
     }
 

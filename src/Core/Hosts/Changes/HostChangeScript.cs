@@ -149,7 +149,7 @@ public static class HostChangeScript
             functions += version.GuardedProtection;
         if (step is { Guard: not null, Undo: not null })
             functions += FormatUndoLog(step, runKey, host) + version.Load("guard-undo");
-        if (!isRollback && HealthScript.AnswersRequest(step, version))
+        if (!isRollback && HealthScript.AnswersRequest(step))
             return FormatCommand(step, runKey, host, $"{requests} health", functions, version, HealthScript.LoadRequest(step, version));
         return FormatCommand(step, runKey, host, requests, functions, version);
     }

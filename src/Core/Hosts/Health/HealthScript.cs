@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Scripts;
 using Cavra.Actors.Hosts.TrailingReads;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -51,8 +50,8 @@ public static class HealthScript
     }
 
     /// <summary>Under a requested rollback, the <c>health</c> request only checks containers again that were still starting.</summary>
-    internal static bool AnswersRequest(PlannedStep step, HostScriptVersion version) => step.OnUnhealthy is not null
-        || (step is { HostChange.HasContainers: true, Rollback.Automatic: true, IsDryRun: false } && version.Supports(FormatLevel.Thirteenth));
+    internal static bool AnswersRequest(PlannedStep step) =>
+        step is { OnUnhealthy: not null } or { HostChange.HasContainers: true, Rollback.Automatic: true, IsDryRun: false };
 
     /// <summary>Returns the functions of the <c>health</c> request. They must follow those for containers.</summary>
     internal static string LoadRequest(PlannedStep step, HostScriptVersion version) => version.Load("health")

@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Notebooks;
@@ -9,8 +10,9 @@ internal static class StepFieldTranslator
     /// <summary>Returns the command as a person would type it, or null if only a runbook can run it as written.</summary>
     public static FoundCommand? Translate(FoundCommand found)
     {
-        if (found.Block?.Code?.Fields.Any(field => field.Name is "folder" or StepLoop.Field) == true
-            || NotebookReader.GetField(found.Block, "connector") is not (null or "command" or "ssh" or "database"))
+        var connector = StepConnectorRegistry.FindByName(NotebookReader.GetField(found.Block, "connector") ?? StepConnectorRegistry.Default);
+        if (connector is not ({ SupportsScripts: true, HasMachineAccess: false } or { RequiresDatabase: true })
+            || found.Block?.Code?.Fields.Any(field => field.Name is "folder" or StepLoop.Field) == true)
             return null;
         if (found.IsSql || NotebookReader.GetField(found.Block, "cwd") is not { } directory)
             return found;

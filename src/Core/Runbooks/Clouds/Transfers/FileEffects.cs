@@ -54,7 +54,7 @@ internal sealed class FileEffects(WorkerFiles files, Func<ShellWord, IEnumerable
         }
     }
 
-    /// <summary>An unknown program may write to its arguments and its working directory. If it does not create a source, the transfer fails.</summary>
+    /// <summary>An unknown program may write to its arguments and its working directory. A missing source fails the transfer.</summary>
     public void RecordBuild(List<ShellWord> arguments)
     {
         files.AddBuild();
