@@ -39,8 +39,9 @@ internal static class DoArgumentSplitter
             hasTarget = true;
         var (options, words, tail) = SplitAtProgram(command, args, hasTarget);
 
-        // In `do web-1 --help`, the word is no program.
-        if (!hasTarget && !HasTargetOption(options) && tail is ["--help" or "-h" or "-?"] or ["--use" or "--comment", ..])
+        // In `do web-1 --help`, the word is no program, but in `do df -h` it is.
+        var asksForHelp = tail is ["--help" or "-h" or "-?"] && words is [var word] && LooksLikeTarget(word);
+        if (!hasTarget && !HasTargetOption(options) && (asksForHelp || tail is ["--use" or "--comment", ..]))
             return new([.. options, .. tail], words, [], words);
 
         // A second `--` is the program's, and so is everything after it.
@@ -109,9 +110,11 @@ internal static class DoArgumentSplitter
         if (first is not [var name] || words.Count > 0 || !tail.Contains("--") || HasTargetOption(leading))
             return false;
         var names = options.Where(word => word.StartsWith('-')).Select(GetName).ToList();
-        return names.TrueForAll(option => FindOption(command, option) is not null) && (name.Any(char.IsAsciiDigit)
-            || name.Contains('-', StringComparison.Ordinal) || names.Exists(option => option.StartsWith("--", StringComparison.Ordinal)));
+        return names.TrueForAll(option => FindOption(command, option) is not null)
+            && (LooksLikeTarget(name) || names.Exists(option => option.StartsWith("--", StringComparison.Ordinal)));
     }
+
+    private static bool LooksLikeTarget(string word) => word.Any(c => c == '-' || char.IsAsciiDigit(c));
 
     /// <summary>Returns the words that would be valid as an option of Cavra, with its value.</summary>
     private static List<Range> FindOptions(List<string> words, bool includesShort)

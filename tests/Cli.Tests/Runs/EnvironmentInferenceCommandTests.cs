@@ -143,6 +143,7 @@ public sealed class EnvironmentInferenceCommandTests
     [InlineData("do web-1 uptime", "web-1||uptime")]
     [InlineData("do deploy@web-1 -r why -- uptime", "web-1|why|uptime")]
     [InlineData("do web-1 df -h", "web-1||df -h")]
+    [InlineData("do df -h", "||df -h")]
     [InlineData("do web-1 sudo nginx -t --reason why", "web-1|why|sudo nginx -t")]
     [InlineData("do -r why web-1 rm -r -- old", "web-1|why|rm -r -- old")]
     [InlineData("do root@web-1 uptime", null)]
