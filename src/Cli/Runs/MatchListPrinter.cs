@@ -34,7 +34,8 @@ internal sealed class MatchListPrinter(ApiCommandContext call, long run, long st
         }
         catch (CliFailureException error) when (error.Code == ApiError.NoResult || error.Code == ApiError.Forbidden)
         {
-            call.Printer.PrintLine($"  step {step}: {error.Message}");
+            // With its code, the note would read like a refusal of the run.
+            call.Printer.PrintLine($"  step {step}: {error.Message.Replace($"{error.Code}: ", "", StringComparison.Ordinal)}");
         }
     }
 
