@@ -43,12 +43,10 @@ public sealed class UserRemovalTests(BuiltInAccountsFixture fixture) : IAsyncLif
         var outcome = await Expect(_team.PostAsync("cat", "disable"));
 
         foreach (var run in new[] { waiting, ofAgent, delayed["session_id"].GetInt64() })
-        {
-            outcome["ended"].ToString().ShouldContain($"run {run} ");
             (await GetAsync($"executions/{run}"))["state"].ToString().ShouldBe("cancelled");
-        }
 
-        outcome["ended"].ToString().ShouldMention($"{proposal} ... {emergency}");
+        // The delayed run is not listed if it was still starting, because it then withdraws itself.
+        outcome["ended"].ToString().ShouldMention($"run {waiting} of ... run {ofAgent} of ... {proposal} ... {emergency}");
         outcome["continuing_runs"].ToString().ShouldBe($"[{changing}]");
         (await GetAsync("approvals"))["items"].EnumerateArray().Select(item => item.GetProperty("session_id").GetInt64()).ShouldBe([ofAda]);
         (await GetAsync($"policy/proposals/{proposal}"))["state"].ToString().ShouldBe("declined");

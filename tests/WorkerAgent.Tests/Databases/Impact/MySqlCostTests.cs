@@ -83,7 +83,8 @@ public sealed class MySqlCostTests(MySqlServers servers) : IClassFixture<MySqlSe
     public async Task Estimate_LastRowVersion_PredictsTheRebuild()
     {
         var database = await servers.CreateDatabaseAsync("mysql", Schema);
-        await database.QueryAsync(string.Concat(Enumerable.Range(0, 254).Select(n => $"ALTER TABLE Orders ADD c{n} tinyint;")));
+        foreach (var batch in Enumerable.Range(0, 254).Chunk(16))
+            await database.QueryAsync(string.Concat(batch.Select(n => $"ALTER TABLE Orders ADD c{n} tinyint;")));
         string[] script = ["ALTER TABLE Orders ADD a int", "ALTER TABLE Orders DROP spare", "ALTER TABLE Orders ADD b int"];
 
         var estimates = await EstimateAllAsync(database, script);
