@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
-using Cavra.Actors.SystemTests.Cluster;
 using Cavra.Actors.SystemTests.Compose;
 using Cavra.Actors.SystemTests.Sessions;
+using Cavra.Actors.SystemTests.Upgrades;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Docker;
 using Cavra.Actors.Testing.Kubernetes;

@@ -1,4 +1,3 @@
-using Cavra.Actors.SystemTests.Cluster;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 
@@ -30,7 +29,8 @@ public sealed class ReleaseReplayTests : IDisposable
         before[false].ShouldContain("command: exit code 0, changed, 600");
         before[false].ShouldContain("ended: failed rolled_back");
 
-        await installation.UpgradeAsync();
+        await installation.UpgradeServerAsync();
+        await installation.RestartWorkerAsync("local-1");
 
         foreach (var cli in new[] { former, RunningCluster.BinariesRoot })
         {

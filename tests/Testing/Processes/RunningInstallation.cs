@@ -143,18 +143,18 @@ public sealed class RunningInstallation : IAsyncDisposable
         }, "the API host to be ready");
     }
 
-    /// <summary>Stops the workers and the server, and starts them again from the current build, with the same data.</summary>
-    public async Task UpgradeAsync()
+    /// <summary>Stops the server, and starts it from the current build with the same data. Workers keep their build until they restart.</summary>
+    public async Task UpgradeServerAsync()
     {
-        foreach (var process in WorkerProcesses.Values.Append(ApiProcess))
-        {
-            SendSignal(process, "TERM");
-            await process.WaitForExitAsync().WaitAsync(StartTimeout);
-        }
-
+        await StopAsync(ApiProcess);
         _binariesRoot = RunningCluster.BinariesRoot;
         await StartApiAsync();
-        foreach (var id in WorkerProcesses.Keys.ToList()) StartWorker(id);
+    }
+
+    public async Task RestartWorkerAsync(string id)
+    {
+        await StopAsync(WorkerProcesses[id]);
+        StartWorker(id);
     }
 
     /// <summary>Starts or restarts a worker.</summary>
@@ -257,6 +257,12 @@ public sealed class RunningInstallation : IAsyncDisposable
 
         await KillPostgresAsync();
         Directory.Delete(Data.Root, recursive: true);
+    }
+
+    private static Task StopAsync(Process process)
+    {
+        SendSignal(process, "TERM");
+        return process.WaitForExitAsync().WaitAsync(StartTimeout);
     }
 
     // The API server normally stops its PostgreSQL, but a killed server leaves PostgreSQL running.
