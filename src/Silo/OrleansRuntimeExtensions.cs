@@ -144,7 +144,7 @@ internal static class OrleansRuntimeExtensions
         options.MaxProbeTimeout = options.ProbeTimeout * 2;
         options.TableRefreshTimeout = TimeSpan.FromSeconds(15);
         // If all silos were killed at once, a joining silo waits until their heartbeats in the membership table are 40 s old (the Orleans
-        // default is 90 s). Servers on the previous release write a heartbeat every 30 s and must not appear dead.
+        // default is 90 s).
         (options.IAmAliveTablePublishTimeout, options.NumMissedTableIAmAliveLimit) = (TimeSpan.FromSeconds(10), 4);
     }
 }

@@ -4,8 +4,8 @@ namespace Cavra.Actors.Silo;
 
 /// <summary>Publishes each grain in the cluster manifest under the class name that it had when it was released.</summary>
 /// <remarks>
-/// Orleans identifies the implementations of an interface by grain type and full class name. If two silos publish different class names for one grain
-/// type, every member of the cluster treats the interface as ambiguous and cannot call it. Add an entry before you move or rename a released grain.
+/// Orleans identifies the implementations of an interface by grain type and full class name. A member that sees two class names for one grain
+/// type, such as a worker that stays up during an upgrade, cannot call the interface. Add an entry before you move or rename a released grain.
 /// </remarks>
 internal sealed class ReleasedGrainNameProvider : IGrainPropertiesProvider
 {
@@ -16,7 +16,6 @@ internal sealed class ReleasedGrainNameProvider : IGrainPropertiesProvider
         ["auditdelivery"] = "Cavra.Actors.Assurance.AuditDeliveryGrain",
         ["auditworker"] = "Cavra.Actors.Assurance.AuditWorkerGrain",
         ["breakglass"] = "Cavra.Actors.BreakGlass.BreakGlassGrain",
-        ["changefeed"] = "Cavra.Actors.Changes.ChangeFeedGrain",
         ["dispatch"] = "Cavra.Actors.Dispatch.DispatchGrain",
         ["drillschedule"] = "Cavra.Actors.Assurance.DrillScheduleGrain",
         ["executionsession"] = "Cavra.Actors.Sessions.ExecutionSession",

@@ -6,7 +6,6 @@ using Cavra.Actors.Dispatch;
 using Cavra.Actors.Grains.Runbooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -178,7 +177,7 @@ public sealed class TenantScalingTests(SharedClusterFixture fixture) : IClassFix
         new() { Actor = _actor, TicketId = "INC-1", RunbookId = "rb-test", EnvironmentProfile = EnvironmentProfile.DevFlex };
 
     private Task<PlanReply> PlanAsync(IServiceProvider server) =>
-        server.GetRequiredService<IGrainFactory>().PlanSessionAsync(CreateRequest(), server.GetRequiredService<IClusterFormat>());
+        server.GetRequiredService<IGrainFactory>().PlanSessionAsync(CreateRequest());
 
     private async Task ShouldPlanOnEverySiloAsync(Action<PlanReply> check)
     {

@@ -6,8 +6,8 @@ using Orleans.CodeGeneration;
 namespace Cavra.Actors.Grains.Abstractions.Tests;
 
 /// <summary>
-/// During a rolling upgrade, old silos must not receive calls to methods that they lack. Orleans routes calls by interface version, so an
-/// interface whose methods changed since the last release needs a new version.
+/// Releases with the same format run together while servers are replaced, so a change to a grain interface needs a new format. The version
+/// makes such a change deliberate.
 /// </summary>
 public sealed class GrainInterfaceVersionTests
 {
@@ -26,7 +26,7 @@ public sealed class GrainInterfaceVersionTests
         foreach (var (name, methods) in current.Where(n => baseline.ContainsKey(n.Key)))
             methods.ShouldBe(
                 baseline[name],
-                $"{name} changed: increment its [Version], and see RunbookCatalogUpgradeExtensions for silos that lack the new methods"
+                $"{name} changed: increment its [Version], and raise the format unless it is unreleased"
             );
 
         var text = new StringBuilder();

@@ -17,7 +17,7 @@ namespace Cavra.Actors.ApiHost.Hosting;
 
 /// <summary>Loads the code, connections and streams that an ad hoc command needs. It stores no run and reaches no worker.</summary>
 internal sealed class CommandWarmUp(
-    IGrainFactory grains, IClusterFormat format, ISessionJournal journal, ISessionReader reader, InvestigationService investigations,
+    IGrainFactory grains, ISessionJournal journal, ISessionReader reader, InvestigationService investigations,
     IInvestigationStore store, ICredentialStore credentials, LoginSharingPolicy loginSharing, SessionFeedService feeds,
     Domain.Sessions.SessionOptions options, TimeProvider time)
 {
@@ -51,7 +51,7 @@ internal sealed class CommandWarmUp(
             Command = SampleReadPlanner.Command,
         };
         // The host is unknown, so planning ends before it could consult an external policy engine or change record.
-        await grains.PlanSessionAsync(request, format, cancellationToken);
+        await grains.PlanSessionAsync(request, cancellationToken);
         return view;
     }
 }

@@ -1,7 +1,6 @@
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
@@ -13,17 +12,13 @@ public sealed record EmergencyLoginOrder(string Person, string? Tenant, string R
 
 /// <summary>Issues an emergency login for a person who has signed in recently. The caller must have authenticated root.</summary>
 public sealed class EmergencyLoginIssuer(
-    IEmergencyLoginStore store, IUserRoleReader userRoles, IPersonNames names, IGrainFactory grains, IClusterFormat format, TimeProvider time)
+    IEmergencyLoginStore store, IUserRoleReader userRoles, IPersonNames names, IGrainFactory grains, TimeProvider time)
 {
     private const int MaxIdleDays = 30;
     private const int MaxListedPeople = 20;
 
     public async Task<EditResult<BreakGlassItem>> IssueAsync(EmergencyLoginOrder order, string tokenHash, string? ip, string traceId)
     {
-        // An earlier release would take the login for break-glass access, and would not mark its votes.
-        if (!format.Supports(FormatFeature.EmergencyLogins))
-            return Refuse(ApiError.ClusterUpgrading, "Emergency logins are available when all servers have been upgraded.");
-
         var recent = await store.ListPeopleAsync(time.GetUtcNow().AddDays(-MaxIdleDays));
         var people = recent.Where(known => order.Tenant is null || known.Tenant.Value == order.Tenant).ToList();
         var matches = people.FindAll(known => known.Subject == order.Person);

@@ -2,13 +2,12 @@ using Cavra.Actors.Accounts;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Domain.Accounts;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Accounts;
 
 /// <summary>Creates, updates and removes service accounts and their tokens.</summary>
-public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory directory, WallClock clock, IClusterFormat format)
+public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory directory, WallClock clock)
     : RegistryEditor<ServiceAccount>(store, directory, clock.Time, Messages)
 {
     // Expired and revoked tokens are retained, up to this total, so that an attempt to use one can be attributed to its account.
@@ -26,15 +25,7 @@ public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory 
     /// <param name="isReadOnly">Null keeps the present setting, so that a client that does not know it cannot lift it.</param>
     public Task<EditResult<ServiceAccount>> PutAccountAsync(ServiceAccount account, ChangeAuthor author, bool? isReadOnly = null)
     {
-        // An older server would ignore both limits.
-        var hasReadLimits = format.Supports(FormatFeature.AccountReadLimits);
-        if (!hasReadLimits && (isReadOnly == true || account.ReadsPerDay is not null))
-        {
-            return Task.FromResult(EditResult<ServiceAccount>.FromRefusal(
-                ApiError.ClusterUpgrading, "'read_only' and 'reads_per_day' are unavailable until all servers and workers are upgraded."));
-        }
-
-        var defaultReads = hasReadLimits ? ServiceAccountRules.GetDefaultReadsPerDay(account) : null;
+        var defaultReads = ServiceAccountRules.GetDefaultReadsPerDay(account);
         return PutItemAsync(account.Name, author, "account.put", (before, _) => new(account with
         {
             Tokens = before?.Tokens ?? [],

@@ -3,7 +3,6 @@ using Cavra.Actors.Application.People;
 using Cavra.Actors.Application.SinglePerson;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
@@ -12,7 +11,7 @@ namespace Cavra.Actors.Application.Approvals;
 
 /// <summary>Answers who can decide on a run, a proposal or a review. Disabled people and unredeemed invitations decide nothing.</summary>
 public sealed class DeciderDirectory(
-    ISubjectDirectory subjects, IRegistryDirectory<BuiltInUser> users, SinglePersonMode singlePerson, IClusterFormat format,
+    ISubjectDirectory subjects, IRegistryDirectory<BuiltInUser> users, SinglePersonMode singlePerson,
     IRemovedSubjects removals)
 {
     /// <inheritdoc cref="ISubjectDirectory.IsComplete"/>
@@ -31,7 +30,7 @@ public sealed class DeciderDirectory(
     /// <summary>Returns the tenant's two approvers if they could be a team of two, or none. A confirmation needs a built-in account.</summary>
     public ImmutableArray<BuiltInUser> FindPair(TenantId tenant)
     {
-        if (!IsComplete || !format.Supports(FormatFeature.TeamsOfTwo) || ListPeople(tenant, Roles.Approver) is not [var first, var second]) return [];
+        if (!IsComplete || ListPeople(tenant, Roles.Approver) is not [var first, var second]) return [];
         return users.Find(tenant, first) is { } one && users.Find(tenant, second) is { } other ? [one, other] : [];
     }
 

@@ -2,7 +2,6 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
@@ -22,7 +21,6 @@ public sealed class GrantRequestService(
     ISubjectDirectory subjects,
     QuorumProblemRules quorums,
     PolicyDataProvider policy,
-    IClusterFormat format,
     TimeProvider time)
 {
     private const int DefaultMaxRuns = 3;
@@ -31,8 +29,6 @@ public sealed class GrantRequestService(
     /// <summary>Returns why the tenant cannot have standing approvals, or null.</summary>
     public Refusal? CheckPolicy(TenantId tenant)
     {
-        if (!format.Supports(FormatFeature.StandingApprovals))
-            return Refusal.Create(ApiError.ClusterUpgrading, "Standing approvals need every server and worker to run this release.");
         if (policy.GetForTenant(tenant).Settings.AllowsStandingApprovals) return null;
         return Refusal.Create(ApiError.GrantNotOffered,
             "The policy allows no standing approvals. An admin can propose `standing_approvals: offer` with `cavra policy preset team`.");
@@ -55,7 +51,7 @@ public sealed class GrantRequestService(
             Schedule = holder.Schedule,
             Hook = holder.Hook,
             OpenInputs = planned.AcceptedInputs,
-            SurvivesFailures = holder.Schedule is not null && format.Supports(FormatFeature.GrantsThatSurviveFailures),
+            SurvivesFailures = holder.Schedule is not null,
         };
         var plan = new GrantRequestPlanner(planned.Items).CreatePlan(terms);
         var approvers = await access.FilterApproversAsync(actor.Tenant, subjects.GetSubjects(actor.Tenant), plan);

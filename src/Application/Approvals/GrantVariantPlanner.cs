@@ -4,7 +4,6 @@ using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
@@ -30,7 +29,7 @@ public sealed record PlannedVariants(ImmutableArray<(GivenInputs Inputs, PlanRep
 
 /// <summary>Plans each run that a standing approval would cover, as its holder would start it.</summary>
 public sealed class GrantVariantPlanner(
-    IGrainFactory grains, IClusterFormat format, PolicyDataProvider policy, ServiceAccountAuthorizer accounts,
+    IGrainFactory grains, PolicyDataProvider policy, ServiceAccountAuthorizer accounts,
     IRegistryDirectory<InventoryHost> hosts, SecretInputProtector secretInputs)
 {
     public async Task<PlannedVariants> PlanAsync(GrantRequest request, GrantHolder holder)
@@ -46,11 +45,11 @@ public sealed class GrantVariantPlanner(
 
         var templates = run.InputsJson.Keys.Where(name => holder.Hook is not null && Trigger.HasPlaceholder(run.InputsJson[name])).ToImmutableArray();
         var behavior = new RunbookBehavior(runbook);
-        var sqlOnlyInputs = format.Supports(FormatFeature.OpenSqlInputs) ? behavior.SqlOnlyInputs : [];
+        var sqlOnlyInputs = behavior.SqlOnlyInputs;
         var expander = new GrantInputExpander(
             runbook.Inputs, run.InputsJson.RemoveRange(templates), templates, AddSelectedHosts(request, run, runbook, behavior))
         {
-            HostOnlyInputs = format.Supports(FormatFeature.HostOnlyInputs) ? behavior.HostOnlyInputs : [],
+            HostOnlyInputs = behavior.HostOnlyInputs,
             SqlOnlyInputs = sqlOnlyInputs,
         };
         if (expander.FindRefusal() is { } unbounded) return new([], unbounded) { OpenInputs = expander.OpenInputs };
@@ -58,7 +57,7 @@ public sealed class GrantVariantPlanner(
         foreach (var inputs in expander.Expand())
         {
             var variant = run with { InputsJson = inputs.Json };
-            var reply = await grains.PlanSessionAsync(variant, format);
+            var reply = await grains.PlanSessionAsync(variant);
             if ((await FindDenialAsync(request, variant) ?? FindRefusal(variant, reply)) is { } problem) return new([], problem);
             if (reply.Plan!.RunbookDigest != document.Digest)
                 return new([], Refusal.Create(ApiError.VersionConflict, "The runbook has just changed. Try again."));
@@ -114,7 +113,7 @@ public sealed class GrantVariantPlanner(
     private async Task<Refusal?> FindDenialAsync(GrantRequest request, PlanRequest run)
     {
         if (policy.GetForTenant(run.Actor.Tenant).AccessRules.IsEmpty) return null;
-        var reply = await grains.PlanSessionAsync(run with { Actor = request.Run.Actor }, format);
+        var reply = await grains.PlanSessionAsync(run with { Actor = request.Run.Actor });
         return reply.Problems.FirstOrDefault(problem => problem.Code == ApiError.AccessDenied);
     }
 

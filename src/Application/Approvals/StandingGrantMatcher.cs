@@ -6,7 +6,6 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Registries;
@@ -22,7 +21,6 @@ public sealed class StandingGrantMatcher(
     GrantUpdater updater,
     StandingGrantReviewer reviewer,
     GrantHolderReader holders,
-    IClusterFormat format,
     AccessMapProvider maps,
     ServiceAccountAuthorizer accounts,
     IRegistryDirectory<BuiltInUser> users,
@@ -59,7 +57,7 @@ public sealed class StandingGrantMatcher(
         if (others.IsEmpty || !uncovered.All(hosts.Contains) || !found.Grant.IsInForce(time.GetUtcNow())) return null;
 
         var covered = start with { Request = start.Request with { SkippedHosts = uncovered } };
-        var narrowed = await grains.PlanSessionAsync(covered.Request, format, cancellationToken);
+        var narrowed = await grains.PlanSessionAsync(covered.Request, cancellationToken);
         if (!narrowed.Problems.IsEmpty || await FindAsync(covered, narrowed, cancellationToken) is not { IsCovering: true }) return null;
         // A ticket has one active run, so the same hosts ask only once at a time.
         var subject = Encoding.UTF8.GetBytes(string.Join(' ', [found.Grant.GrantId, planned.Definition?.InputsDigest, .. uncovered]));
@@ -117,7 +115,7 @@ public sealed class StandingGrantMatcher(
     private async Task<PlanReply?> GeneralizeAsync(SessionStartRequest start, PlanReply planned, Grant grant)
     {
         if (grant.Scope.Runs!.Bounds is not { OpenInputs: { IsDefault: false } open }) return null;
-        var general = await grains.PlanSessionAsync(OpenSqlInputs.Generalize(start.Request, open), format);
+        var general = await grains.PlanSessionAsync(OpenSqlInputs.Generalize(start.Request, open));
         return general.Plan is { } plan && OpenSqlInputs.HaveSameOrigin(planned.Plan!, plan) ? general : null;
     }
 

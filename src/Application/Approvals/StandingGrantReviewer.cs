@@ -2,7 +2,6 @@ using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -12,7 +11,7 @@ namespace Cavra.Actors.Application.Approvals;
 
 /// <summary>Ends the standing approvals whose runbook or trigger has changed, and announces those that expire soon.</summary>
 public sealed class StandingGrantReviewer(
-    IGrantStore store, GrantUpdater updater, GrantHolderReader holders, IGrainFactory grains, IClusterFormat format,
+    IGrantStore store, GrantUpdater updater, GrantHolderReader holders, IGrainFactory grains,
     DeciderDirectory deciders, TimeProvider time)
 {
     /// <summary>The most grants of one runbook that are considered, newest first.</summary>
@@ -111,7 +110,7 @@ public sealed class StandingGrantReviewer(
         // With bounds, targets end no grant, so one plan shows every change.
         foreach (var variant in runs.Variants.Take(runs.Bounds is null ? maxVariants : 1))
         {
-            var planned = await grains.PlanSessionAsync(request with { InputsJson = holder.Schedule?.Inputs.Json ?? variant.Inputs.Json }, format);
+            var planned = await grains.PlanSessionAsync(request with { InputsJson = holder.Schedule?.Inputs.Json ?? variant.Inputs.Json });
             if (planned.Problems.Any(IsRunbookProblem)) return "The runbook was changed or removed.";
 
             // Without a plan, nothing is known to have changed, and no run can start.

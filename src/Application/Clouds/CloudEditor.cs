@@ -3,7 +3,6 @@ using Cavra.Actors.Application.Targets;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Clouds;
 using Cavra.Actors.Credentials;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks.Clouds;
 using Cavra.Actors.Wire;
@@ -16,9 +15,8 @@ public sealed class CloudEditor(
     IRegistryDirectory<InventoryCloud> directory,
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     TimeProvider time,
-    IClusterFormat format,
     TargetProposer proposer)
-    : TargetEditor<InventoryCloud>(CloudFieldDefinitions.Schema, "cloud", Messages, store, directory, credentials, time, format, proposer)
+    : TargetEditor<InventoryCloud>(CloudFieldDefinitions.Schema, "cloud", Messages, store, directory, credentials, time, proposer)
 {
     private static readonly RegistryMessages Messages = new(
         "a cloud",
@@ -26,9 +24,4 @@ public sealed class CloudEditor(
         InventoryCloud.MaxCloudsPerTenant,
         (ApiError.CloudsFull, $"The inventory has reached the limit of {InventoryCloud.MaxCloudsPerTenant} clouds."),
         "Another request is changing the clouds. Reload them");
-
-    /// <summary>A server of an earlier release would pass a cloud's credentials to any step that declares them.</summary>
-    protected override Refusal? ValidateSave(InventoryCloud target, Registry<InventoryCloud> inventory) => SharedFormatLevel < FormatFeature.Clouds
-        ? Refusal.Create(ApiError.ClusterUpgrading, "Clouds are unavailable until all servers and workers are upgraded.")
-        : null;
 }

@@ -15,9 +15,6 @@ namespace Cavra.Actors.Application.Copying;
 /// </summary>
 public sealed class FileCopyService(ICopyChunkStore store, IDatabaseDisk disk, SealedValueService values, IAuditLog audit, TimeProvider time)
 {
-    public static readonly Refusal UpgradeRefusal = Refusal.Create(
-        ApiError.ClusterUpgrading, "Files cannot be copied until all servers and workers are upgraded. Some still run an earlier release.");
-
     private static readonly Refusal Lost =
         Refusal.Create(ApiError.NoSuchFile, "The server has lost a part of the file, as after a crash or failover of its database. Try again.");
 

@@ -4,7 +4,6 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
@@ -19,14 +18,9 @@ public sealed class DatabaseEditor(
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     IRegistryDirectory<InventoryHost> hosts,
     TimeProvider time,
-    IClusterFormat format,
     TargetProposer proposer)
-    : TargetEditor<InventoryDatabase>(DatabaseFieldDefinitions.Schema, "database", Messages, store, directory, credentials, time, format, proposer)
+    : TargetEditor<InventoryDatabase>(DatabaseFieldDefinitions.Schema, "database", Messages, store, directory, credentials, time, proposer)
 {
-    /// <summary>A server of an earlier release would run SQL as a shell command, and would pass a database's credentials to steps.</summary>
-    public static readonly Refusal UpgradeRefusal = Refusal.Create(
-        ApiError.ClusterUpgrading, "Databases are unavailable until all servers and workers are upgraded. Some still run an earlier release.");
-
     private static readonly RegistryMessages Messages = new(
         "a database",
         "Database",
@@ -39,10 +33,6 @@ public sealed class DatabaseEditor(
 
     protected override Refusal? ValidateSave(InventoryDatabase target, Registry<InventoryDatabase> inventory)
     {
-        if (SharedFormatLevel < FormatFeature.Databases)
-            return UpgradeRefusal;
-        if (SharedFormatLevel < FormatFeature.MySqlPreviews && target is { AllowPreviews: true, IsPostgres: false })
-            return Refusal.Create(ApiError.ClusterUpgrading, "Previews on MySQL and MariaDB are unavailable until all servers and workers are upgraded.");
         var problem = JumpHostValidator.ValidateChain(target, hosts.GetItems(inventory.Tenant));
         return problem is null ? null : Refusal.Create(ApiError.JumpHostInvalid, problem);
     }

@@ -88,7 +88,7 @@ public sealed class SqlResultService(
             var page = JsonSerializer.Deserialize<SqlResultPage>((await _cipher.DecryptAsync(id, found)).Content, WireJson.Options);
             if (page is not { Tables.IsDefault: false })
                 throw new JsonException();
-            return new(page with { Tables = [.. page.Tables.Select(PhraseFallback.AddRowChange)] });
+            return new(page with { Tables = [.. page.Tables.Select(StoredRowChangeReader.AddRowChange)] });
         }
         catch (Exception error) when (error is SealedValueException or SecretMemoryException)
         {

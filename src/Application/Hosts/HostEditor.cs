@@ -5,7 +5,6 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Importers.Inventories;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Wire;
@@ -19,9 +18,8 @@ public sealed class HostEditor(
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     IRegistryDirectory<InventoryDatabase> databases,
     TimeProvider time,
-    IClusterFormat format,
     TargetProposer proposer)
-    : TargetEditor<InventoryHost>(HostFieldDefinitions.Schema, "host", Messages, store, directory, credentials, time, format, proposer)
+    : TargetEditor<InventoryHost>(HostFieldDefinitions.Schema, "host", Messages, store, directory, credentials, time, proposer)
 {
     private const int MaxReportedProblems = 20;
 
@@ -40,7 +38,7 @@ public sealed class HostEditor(
             current = inventory;
             plan = HostImportPlanner.CreatePlan(inventory.Items, file, options, Time.GetUtcNow());
             var touched = plan.Added.Concat(plan.Changed.Select(c => c.Host)).ToList();
-            var errors = touched.Select(h => (ValidateFormatLevel(h) ?? ValidateCredentials(h, author.Actor.Tenant))?.Detail);
+            var errors = touched.Select(h => ValidateCredentials(h, author.Actor.Tenant)?.Detail);
             var problems = errors.OfType<string>().Distinct(StringComparer.Ordinal).ToList();
             if (problems.Count > 0) plan = new() { Problems = [.. problems.Take(MaxReportedProblems)] };
             var saved = touched.Concat(plan.Missing).Select(h => WithUpdateMetadata(h, null, inventory, author)).ToImmutableArray();

@@ -4,7 +4,6 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
@@ -26,7 +25,7 @@ public sealed record InvestigationRequest(string Ticket, EnvironmentProfile? Pro
 
 /// <summary>Opens, joins and closes investigations. A ticket has at most one open investigation.</summary>
 public sealed class InvestigationService(
-    IInvestigationStore investigations, ISessionIdGenerator ids, ISessionReader sessions, IClusterFormat format, ServiceAccountAuthorizer accounts,
+    IInvestigationStore investigations, ISessionIdGenerator ids, ISessionReader sessions, ServiceAccountAuthorizer accounts,
     TimeProvider time, IRegistryDirectory<KubernetesCluster> clusters, RunAuthorizer access)
 {
     private const int MaxUpdateAttempts = 5;
@@ -97,12 +96,6 @@ public sealed class InvestigationService(
     public async Task<EditResult<Investigation>> OpenOrJoinAsync(
         ChangeAuthor author, InvestigationRequest request, CancellationToken cancellationToken)
     {
-        if (!format.Supports(FormatFeature.Investigations))
-        {
-            return EditResult<Investigation>.FromRefusal(
-                ApiError.ClusterUpgrading, "Investigations are unavailable until all servers and workers are upgraded; see GET /api/v1/cluster.");
-        }
-
         if (GeneratedTicket.IsGenerated(request.Ticket))
             return EditResult<Investigation>.ForInvalidField("ticket_id", GeneratedTicket.ReservedMessage);
         if (request.Cluster is { } name)

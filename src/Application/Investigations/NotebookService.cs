@@ -4,7 +4,6 @@ using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
@@ -30,12 +29,9 @@ public sealed record NotebookChange
 /// <summary>Guided mode: presents an investigation's document as a notebook, saves what users enter, and prepares its blocks to run.</summary>
 public sealed class NotebookService(
     IInvestigationStore investigations, NotebookHistoryReader histories, SealedValueService sealedValues, RedactionRules redaction,
-    IClusterFormat format, TimeProvider time)
+    TimeProvider time)
 {
     private const int MaxUpdateAttempts = 5;
-
-    private static readonly Refusal UpgradingRefusal = Refusal.Create(
-        ApiError.ClusterUpgrading, "Guided mode is unavailable until all servers and workers are upgraded; see GET /api/v1/cluster.");
 
     public async Task<Notebook> GetNotebookAsync(Actor actor, StoredInvestigation stored, CancellationToken cancellationToken)
     {
@@ -47,8 +43,6 @@ public sealed class NotebookService(
     public async Task<EditResult<Notebook>> UpdateNotebookAsync(
         ChangeAuthor author, StoredInvestigation stored, NotebookChange change, CancellationToken cancellationToken)
     {
-        if (!format.Supports(FormatFeature.Notebooks))
-            return new(null, UpgradingRefusal);
         var (tenant, id) = (author.Actor.Tenant, stored.Investigation.InvestigationId);
         var (history, _) = await histories.ReadHistoryAsync(author.Actor, id, cancellationToken);
         var audit = author.CreateAuditEntry(time.GetUtcNow(), "investigation.notebook", $"investigation:{id}", DescribeChange(change));
@@ -87,8 +81,6 @@ public sealed class NotebookService(
         Actor actor, StoredInvestigation stored, string blockId, AdHocCommand command, string? idempotencyKey,
         bool isPreview, CancellationToken cancellationToken)
     {
-        if (!format.Supports(FormatFeature.Notebooks))
-            return new(null, UpgradingRefusal);
         var id = stored.Investigation.InvestigationId;
         var (history, isTruncated) = await histories.ReadHistoryAsync(actor, id, cancellationToken);
         if (isTruncated)

@@ -3,7 +3,6 @@ using Cavra.Actors.Application.Targets;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Targets;
@@ -17,22 +16,13 @@ public sealed class KubeClusterEditor(
     IRegistryDirectory<KubernetesCluster> directory,
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     TimeProvider time,
-    IClusterFormat format,
     TargetProposer proposer)
-    : TargetEditor<KubernetesCluster>(KubeClusterFieldDefinitions.Schema, "kube_cluster", Messages, store, directory, credentials, time, format, proposer)
+    : TargetEditor<KubernetesCluster>(KubeClusterFieldDefinitions.Schema, "kube_cluster", Messages, store, directory, credentials, time, proposer)
 {
     private static readonly RegistryMessages Messages = new(
         "a cluster", "Cluster", KubernetesCluster.MaxClustersPerTenant,
         (ApiError.KubeClustersFull, $"The inventory has reached the limit of {KubernetesCluster.MaxClustersPerTenant} Kubernetes clusters."),
         "Another request is changing the Kubernetes clusters. Reload them");
-
-    // A server of an earlier release would run a cluster's commands without the cluster, and would pass its credential to steps.
-    protected override Refusal? ValidateSave(KubernetesCluster target, Registry<KubernetesCluster> inventory) =>
-        SharedFormatLevel < FormatFeature.KubernetesClusters
-            ? Refusal.Create(
-                ApiError.ClusterUpgrading,
-                "Kubernetes support is unavailable until all Cavra servers and workers are upgraded. Some still run an earlier release.")
-            : null;
 
     protected override string DescribeChange(string summary, KubernetesCluster? before, KubernetesCluster after) =>
         string.Join("; ", [summary, DescribeSettings(after), .. TargetAuditFormatter.ListAuditedValues(Schema, before, after)]);

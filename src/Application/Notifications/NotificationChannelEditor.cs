@@ -3,7 +3,6 @@ using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Notifications;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Wire;
 
@@ -11,7 +10,7 @@ namespace Cavra.Actors.Application.Notifications;
 
 /// <summary>Adds, replaces and removes a tenant's notification channels.</summary>
 public sealed class NotificationChannelEditor(
-    IRegistryStore<NotificationChannel> store, INotificationChannelDirectory directory, ChannelSecretStore secrets, IClusterFormat format,
+    IRegistryStore<NotificationChannel> store, INotificationChannelDirectory directory, ChannelSecretStore secrets,
     TimeProvider time)
     : RegistryEditor<NotificationChannel>(store, directory, time, Messages)
 {
@@ -26,13 +25,6 @@ public sealed class NotificationChannelEditor(
     public async Task<EditResult<NotificationChannel>> PutChannelAsync(
         NotificationChannel requested, IReadOnlyDictionary<string, string> settings, ChangeAuthor author)
     {
-        // A server of an earlier release would queue nothing for the channel, and would discard its queue at startup.
-        if (!format.Supports(FormatFeature.StoredChannels))
-            return EditResult<NotificationChannel>.FromRefusal(ApiError.ClusterUpgrading,
-                "Channels cannot be added until all Cavra servers and workers are upgraded. Until then, use the server's configuration file.");
-        if (!format.Supports(FormatFeature.AssuranceAndSlackChannels) && (settings.ContainsKey("assurance") || settings.ContainsKey("channel")))
-            return EditResult<NotificationChannel>.FromRefusal(
-                ApiError.ClusterUpgrading, "A channel cannot serve assurance or use a Slack app until all Cavra servers and workers are upgraded.");
         if (IsConfigured(requested.Name, author)) return RefuseConfigured(requested.Name, "Choose another name.");
         var validated = await _directory.ValidateAsync(requested, settings);
         if (validated.Item is null) return validated;

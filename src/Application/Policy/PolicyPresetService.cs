@@ -1,6 +1,5 @@
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
@@ -16,8 +15,7 @@ public sealed class PolicyPresetService(
     PolicyProposalService proposals,
     PolicyProposer proposer,
     PolicyDataProvider policy,
-    IRegistryDirectory<AcceptedPolicy> acceptedPolicies,
-    IClusterFormat clusterFormat)
+    IRegistryDirectory<AcceptedPolicy> acceptedPolicies)
 {
     /// <summary>Returns the active policy, including one that another server has just activated.</summary>
     public async Task<PolicyData> GetActivePolicyAsync(TenantId tenant, CancellationToken cancellationToken)
@@ -47,7 +45,6 @@ public sealed class PolicyPresetService(
         if (policy.FilePath is { } file)
             return EditResult<PresetChoice>.FromRefusal(
                 ApiError.PolicyInFile, $"This instance reads its policy from {file}. Set `preset: {preset}` in that file.");
-        if (!clusterFormat.Supports(FormatFeature.PolicyPresets)) return new(null, PolicyProposalService.PresetUnreadableRefusal);
         if (change.Policy is not { } switched) return EditResult<PresetChoice>.FromRefusal(ApiError.PolicyCustomized, change.Problem!);
         reason = string.IsNullOrWhiteSpace(reason) ? $"Use the {preset} preset" : reason;
         if (canChooseAlone)

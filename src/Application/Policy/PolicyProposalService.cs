@@ -1,9 +1,7 @@
 using Cavra.Actors.Application.Proposals;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Policy.Presets;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Proposals;
@@ -21,13 +19,9 @@ public sealed class PolicyProposalService(
     PolicyProposer proposer,
     PolicyDataProvider policy,
     IRegistryDirectory<AcceptedPolicy> acceptedPolicies,
-    IClusterFormat clusterFormat,
     IRemovedSubjects removals,
     TimeProvider time) : ProposalService<PolicyProposal>(store, removals, time)
 {
-    internal static readonly Refusal PresetUnreadableRefusal = Refusal.Create(
-        ApiError.ClusterUpgrading, "Older servers and workers cannot read a policy with a preset. Upgrade them first; see GET /api/v1/cluster.");
-
     private static readonly Refusal PolicyChangedRefusal =
         Refusal.Create(ApiError.PolicyChanged, "The active policy has changed since this proposal was made. Propose the change again.");
 
@@ -99,34 +93,8 @@ public sealed class PolicyProposalService(
         return null;
     }
 
-    private Refusal? ValidateAcceptance(Actor actor, PolicyProposal proposal)
-    {
-        if (!clusterFormat.Supports(FormatFeature.PolicyProposals))
-            return Refusal.Create(ApiError.ClusterUpgrading, "Some servers run an older release and would ignore this policy. Upgrade them first; see GET /api/v1/cluster.");
-        var proposed = new Lazy<PolicyData?>(() => PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _));
-        if (!clusterFormat.Supports(FormatFeature.AccessRules) && proposed.Value?.AccessRules is [_, ..])
-            return Refusal.Create(ApiError.ClusterUpgrading,
-                "Older servers and workers cannot read the policy's `access` list. Upgrade them first; see GET /api/v1/cluster.");
-        if (!clusterFormat.Supports(FormatFeature.RootLoginAndSlackSettings)
-            && WrittenSettingsEditor.FindUnreadable(proposed.Value, clusterFormat.Level) is { } setting)
-            return Refusal.Create(ApiError.ClusterUpgrading,
-                $"Older servers and workers cannot read the setting `{setting}`. Upgrade them first; see GET /api/v1/cluster.");
-        if (!clusterFormat.Supports(FormatFeature.DeclaredTools) && proposed.Value is { DeclaresTools: true })
-            return Refusal.Create(ApiError.ClusterUpgrading,
-                "Older servers and workers cannot read the policy's `tools` section. Upgrade them first; see GET /api/v1/cluster.");
-        if (!clusterFormat.Supports(FormatFeature.CriticalRunbooks) && proposed.Value?.CriticalRunbooks is [_, ..])
-            return Refusal.Create(ApiError.ClusterUpgrading,
-                "Older servers and workers cannot read `critical_runbooks`. Upgrade them first; see GET /api/v1/cluster.");
-        if (!clusterFormat.Supports(FormatFeature.PolicyArgumentLimits) && proposed.Value is { LimitsArguments: true })
-            return Refusal.Create(ApiError.ClusterUpgrading,
-                "Older servers and workers cannot read `arguments` in an `allow` entry. Upgrade them first; see GET /api/v1/cluster.");
-        if (!clusterFormat.Supports(FormatFeature.PolicyPresets) && proposed.Value is { Preset: not null })
-            return PresetUnreadableRefusal;
-        if (!clusterFormat.Supports(FormatFeature.RulesOnAllReads) && proposed.Value is { RefersToAllReads: true })
-            return Refusal.Create(ApiError.ClusterUpgrading,
-                "Older servers and workers cannot read `programs: [\"*\"]` or `except_reads`. Upgrade them first; see GET /api/v1/cluster.");
-        return RefuseIfPolicyIsInFile() ?? (proposal.Replaces == policy.GetForTenant(actor.Tenant).Revision ? null : PolicyChangedRefusal);
-    }
+    private Refusal? ValidateAcceptance(Actor actor, PolicyProposal proposal) =>
+        RefuseIfPolicyIsInFile() ?? (proposal.Replaces == policy.GetForTenant(actor.Tenant).Revision ? null : PolicyChangedRefusal);
 
     private Refusal? RefuseIfPolicyIsInFile() =>
         policy.FilePath is { } file ? Refusal.Create(ApiError.PolicyInFile,

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Files;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -13,7 +12,7 @@ namespace Cavra.Actors.Application.Runbooks;
 /// Stores the archives of step folders, with one part in memory at a time. The list of parts is written last, so an interrupted upload
 /// leaves only unused parts, which expire.
 /// </summary>
-public sealed class FolderArchiveService(IInputFileStore files, IDatabaseDisk disk, IClusterFormat format)
+public sealed class FolderArchiveService(IInputFileStore files, IDatabaseDisk disk)
 {
     /// <summary>Stores the archives of a commit. Returns the reason if one cannot be stored.</summary>
     public async Task<Refusal?> SaveCommitArchivesAsync(TenantId tenant, CommitContent content, CancellationToken cancellationToken)
@@ -28,7 +27,6 @@ public sealed class FolderArchiveService(IInputFileStore files, IDatabaseDisk di
 
     private async Task<Refusal?> SaveArchiveAsync(TenantId tenant, FolderArchive archive, CancellationToken cancellationToken)
     {
-        if (archive.Parts.Count > 1 && RefuseDuringUpgrade() is { } refusal) return refusal;
         var digests = archive.Parts.Select(part => part.Sha256).ToList();
         var stored = await files.RetainAndGetSizesAsync(tenant, digests, cancellationToken);
         foreach (var part in archive.Parts.Where(part => !stored.ContainsKey(part.Sha256)).DistinctBy(part => part.Sha256))
@@ -48,7 +46,6 @@ public sealed class FolderArchiveService(IInputFileStore files, IDatabaseDisk di
     public async Task<(ImmutableArray<string> MissingParts, Refusal? Refusal)> JoinPartsAsync(
         TenantId tenant, string sha256, IReadOnlyList<string> parts, CancellationToken cancellationToken)
     {
-        if (RefuseDuringUpgrade() is { } refusal) return ([], refusal);
         var sizes = await files.RetainAndGetSizesAsync(tenant, [sha256, .. parts], cancellationToken);
         if (sizes.ContainsKey(sha256)) return ([], null);
         ImmutableArray<string> missing = [.. parts.Where(part => !sizes.ContainsKey(part)).Distinct(StringComparer.Ordinal)];
@@ -72,8 +69,4 @@ public sealed class FolderArchiveService(IInputFileStore files, IDatabaseDisk di
         await files.SavePartListAsync(tenant, sha256, size, parts, cancellationToken);
         return ([], null);
     }
-
-    // An older server would delete the parts as unused files.
-    private Refusal? RefuseDuringUpgrade() => format.Supports(FormatFeature.ExtendedStepFolders) ? null : Refusal.Create(ApiError.FileTooLarge,
-        $"Folders larger than {InputFile.MaxBytes >> 20} MiB can be saved only after all servers and workers have been upgraded.");
 }

@@ -1,5 +1,4 @@
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
@@ -10,7 +9,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Application.Runbooks;
 
 /// <summary>Reads the scripts that a run's steps name from their stored folders, for approvers and the evidence.</summary>
-public sealed class StoredScriptReader(IInputFileStore files, PolicyDataProvider policy, IClusterFormat format, RedactionRules redaction)
+public sealed class StoredScriptReader(IInputFileStore files, PolicyDataProvider policy, RedactionRules redaction)
 {
     private const int MaxTotalLength = 4 * NamedScript.MaxShownBytes;
 
@@ -18,7 +17,7 @@ public sealed class StoredScriptReader(IInputFileStore files, PolicyDataProvider
     public async Task<ImmutableArray<StoredScript>> ReadAsync(TenantId tenant, SessionPlan plan, CancellationToken cancellationToken)
     {
         var steps = plan.Steps.Where(step => step.Omitted is null && StepFolder.FindArchive(step) is not null).ToList();
-        if (steps.Count == 0 || !format.Supports(FormatFeature.StoredScripts)) return default;
+        if (steps.Count == 0) return default;
         var analyzer = new StoredScriptAnalyzer(policy.GetForTenant(tenant));
         using var redactor = new Redactor(redaction);
         var scripts = new List<StoredScript>();

@@ -19,14 +19,14 @@ namespace Cavra.Actors.Application.Sessions;
 /// service accounts, schedules and webhooks all start sessions here, so the same policy applies to all of them.
 /// </summary>
 public sealed class SessionStarter(
-    IGrainFactory grains, ISessionIdGenerator ids, IIdempotencyStore idempotency, ServiceAccountAuthorizer accounts, IClusterFormat format,
+    IGrainFactory grains, ISessionIdGenerator ids, IIdempotencyStore idempotency, ServiceAccountAuthorizer accounts,
     StandingGrantMatcher? grants = null, StoredScriptReader? scripts = null)
 {
     /// <summary>Starts a session or returns a refusal. No session is created if the request is refused.</summary>
     public async Task<SessionStartResult> StartSessionAsync(SessionStartRequest startRequest, CancellationToken cancellationToken = default)
     {
         var request = accounts.LimitInference(startRequest.Request with { Origin = startRequest.Origin });
-        var planned = startRequest.Planned ?? await grains.PlanSessionAsync(request, format, cancellationToken);
+        var planned = startRequest.Planned ?? await grains.PlanSessionAsync(request, cancellationToken);
         if (planned.Plan is not null) request = request.WithTicketFor(planned.Plan.Environment);
         var scopeRefusal = accounts.CheckScope(request, planned.Plan);
         if (scopeRefusal is not null) return new() { Refusal = scopeRefusal };

@@ -3,7 +3,6 @@ using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks.Targets;
@@ -12,7 +11,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Targets;
 
-/// <summary>Adds, replaces and removes the targets of one kind. It checks their credentials and format levels, and audits each change.</summary>
+/// <summary>Adds, replaces and removes the targets of one kind. It checks their credentials, and audits each change.</summary>
 /// <param name="auditPrefix">The start of the audit actions, such as <c>host</c> in <c>host.put</c>.</param>
 public abstract class TargetEditor<T>(
     TargetSchema<T> schema,
@@ -22,7 +21,6 @@ public abstract class TargetEditor<T>(
     IRegistryDirectory<T> directory,
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     TimeProvider time,
-    IClusterFormat format,
     TargetProposer proposer) : RegistryEditor<T>(store, directory, time, messages), ITargetProposalEditor
     where T : class, IInventoryTarget, IRegistryItem<T>
 {
@@ -30,9 +28,6 @@ public abstract class TargetEditor<T>(
 
     /// <inheritdoc/>
     public string Kind => schema.CreateDefault("").Kind;
-
-    /// <summary>The highest format level that every server and worker supports.</summary>
-    protected int SharedFormatLevel => format.Level;
 
     /// <summary>Adds a target or replaces its settings. The values that only the server sets are kept.</summary>
     /// <param name="target">The target, already validated by <see cref="TargetSchema{T}.Validate"/>.</param>
@@ -89,13 +84,6 @@ public abstract class TargetEditor<T>(
 
     protected override Task RefreshReferencedItemsAsync() => credentials.RefreshAsync(CancellationToken.None);
 
-    protected Refusal? ValidateFormatLevel(T target) =>
-        schema.Fields.FirstOrDefault(f => f.MinFormatLevel > SharedFormatLevel && f.IsSet(target)) is { } field
-            ? Refusal.Create(
-                ApiError.ClusterUpgrading,
-                $"The {field.Name} setting is unavailable until all servers and workers are upgraded. Some still run an earlier release.")
-            : null;
-
     protected Refusal? ValidateCredentials(T target, TenantId tenant)
     {
         foreach (var id in schema.ListCredentialIds(target))
@@ -135,7 +123,7 @@ public abstract class TargetEditor<T>(
     private EditResult<T> BuildReplacement(T? before, T target, Registry<T> inventory)
     {
         var next = ApplyDefaults(before, before is null ? target : schema.KeepReadOnlyValues(before, target));
-        if ((ValidateFormatLevel(next) ?? ValidateSave(next, inventory) ?? ValidateCredentials(next, inventory.Tenant)) is { } refusal)
+        if ((ValidateSave(next, inventory) ?? ValidateCredentials(next, inventory.Tenant)) is { } refusal)
             return new(null, refusal);
         return new(before is not null && schema.ListChangedFields(before, next).IsEmpty ? before : next);
     }

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Application.Teams;
 /// <summary>Caches who may view each of a tenant's stored scopes, so that a list of runs can be filtered in SQL.</summary>
 internal sealed class ScopeIndex(TenantId tenant, IAccessStore store, AccessMapProvider maps, TimeProvider time)
 {
-    // Until the runs of earlier releases have their scopes, lists leave out the oldest of them.
+    // Until all stored runs have their scopes, lists leave out the oldest of them.
     private static readonly TimeSpan BackfillTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();

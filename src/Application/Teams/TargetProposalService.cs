@@ -26,8 +26,7 @@ public sealed class TargetProposalService(
             return EditResult<TargetProposal>.FromRefusal(ApiError.SelfConfirm, "Another admin must accept this proposal.");
         if ((await policies.GetActivePolicyAsync(author.Actor.Tenant, cancellationToken)).Revision != proposal.PolicyRevision)
             return EditResult<TargetProposal>.FromRefusal(ApiError.PolicyChanged, "The policy has changed since this proposal. Repeat the edit.");
-        if (editors.FirstOrDefault(candidate => candidate.Kind == proposal.Kind) is not { } editor)
-            return EditResult<TargetProposal>.FromRefusal(ApiError.ClusterUpgrading, $"This server does not know targets of the kind {proposal.Kind}.");
+        var editor = editors.Single(candidate => candidate.Kind == proposal.Kind);
         var refusal = await editor.ApplyProposalAsync(proposal, author);
         return refusal is null ? null : new(null, refusal);
     }

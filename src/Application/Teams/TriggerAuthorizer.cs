@@ -2,7 +2,6 @@ using Cavra.Actors.Access;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
@@ -10,7 +9,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.Teams;
 
 /// <summary>Applies the access list to schedules and webhooks. Viewing or changing one takes the same access as its runs.</summary>
-public sealed class TriggerAuthorizer(AccessMapProvider maps, PlanAuthorizer plans, IGrainFactory grains, IClusterFormat format)
+public sealed class TriggerAuthorizer(AccessMapProvider maps, PlanAuthorizer plans, IGrainFactory grains)
 {
     public async Task<bool> CanViewAsync(Actor actor, Trigger trigger) =>
         actor.HasRole(Roles.Auditor) || await CheckAsync(await maps.GetMapAsync(actor.Tenant), actor, AccessPermission.View, trigger) is null;
@@ -42,7 +41,7 @@ public sealed class TriggerAuthorizer(AccessMapProvider maps, PlanAuthorizer pla
         var areTargetsKnown = !trigger.HasOpenChoices;
         foreach (var request in trigger.Requests)
         {
-            var reply = await grains.PlanSessionAsync(request, format);
+            var reply = await grains.PlanSessionAsync(request);
             var scope = reply.Plan is { } plan ? AccessScope.ForPlan(plan) : reply.DeniedScope;
             areTargetsKnown &= scope is not null && reply.Problems.All(LeavesTargetsInPlan);
             if (map.Check(actor, permission, scope ?? AccessScope.ForRunbook(request.RunbookId!)) is { } refusal) return refusal;

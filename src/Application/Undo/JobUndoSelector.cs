@@ -5,7 +5,6 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Undo;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -14,7 +13,7 @@ namespace Cavra.Actors.Application.Undo;
 
 /// <summary>Decides which changes of a job one run reverses, and which stay. A job is a ticket's runs, or a list of runs.</summary>
 public sealed class JobUndoSelector(
-    UndoHistoryReader history, UndoRequestBuilder requests, RunAuthorizer access, ServiceAccountAuthorizer accounts, IClusterFormat format,
+    UndoHistoryReader history, UndoRequestBuilder requests, RunAuthorizer access, ServiceAccountAuthorizer accounts,
     TimeProvider time)
 {
     private const int MaxUndoneRuns = 100;
@@ -23,8 +22,6 @@ public sealed class JobUndoSelector(
     public async Task<UndoSelection> SelectAsync(Actor actor, UndoJob job, CancellationToken cancellationToken)
     {
         var (ticket, ids, _) = job;
-        if (!format.Supports(FormatFeature.JobUndo))
-            return UndoSelection.Refuse(ApiError.ClusterUpgrading, "Until all servers and workers are upgraded, undo one run at a time.");
         var wanted = ids.IsEmpty ? [.. (await history.ListTicketAsync(actor, ticket!, cancellationToken)).Select(run => run.SessionId)] : ids;
         if (wanted.Length > UndoHistoryReader.MaxRuns)
             return RefuseAsTooWide($"the ticket has more than {UndoHistoryReader.MaxRuns} runs");

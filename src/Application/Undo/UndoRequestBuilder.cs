@@ -3,7 +3,6 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Undo;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -12,7 +11,7 @@ namespace Cavra.Actors.Application.Undo;
 
 /// <summary>Builds the request for the run that reverses some changes.</summary>
 public sealed class UndoRequestBuilder(
-    UndoHistoryReader history, RunAuthorizer access, ServiceAccountAuthorizer accounts, IClusterFormat format, TimeProvider time)
+    UndoHistoryReader history, RunAuthorizer access, ServiceAccountAuthorizer accounts, TimeProvider time)
 {
     internal const int MaxListedChanges = 1000;
 
@@ -60,7 +59,7 @@ public sealed class UndoRequestBuilder(
         var permissions = await access.LoadAsync(actor.Tenant, runs.Select(run => run.Id), cancellationToken);
         var controlled = runs.FindAll(
             run => permissions.CheckControl(actor, run.Id) is null && accounts.CheckScope(actor, run.Plan.RunbookId, null) is null);
-        var outline = new UndoOutline(changes, controlled, leftOut, format.Level);
+        var outline = new UndoOutline(changes, controlled, leftOut);
         var finder = await history.CreateFinderAsync(runs, cancellationToken);
         var later = outline.SelectLaterChanges(runs.Where(run => run.Plan.RunbookId != PlannedUndo.RunbookId).SelectMany(finder.ListChanges));
         var newest = changes[0].Run;
@@ -68,11 +67,9 @@ public sealed class UndoRequestBuilder(
         var parts = outline.BuildParts(finder.HasUnappliedRestore(changes));
         var kept = later.Union(leftOut).ToList();
         parts = [.. parts.Select(part => StayingChangeFinder.AddTo(part, changes, kept))];
-        if (format.Supports(FormatFeature.RevivedUndo))
-            parts = [.. parts.Select(part => revivals.AddEarlierUndo(part, changes, format.Supports(FormatFeature.SharedUndoObjects)))];
+        parts = [.. parts.Select(part => revivals.AddEarlierUndo(part, changes))];
         var undo = new UndoableChanges(string.Join('\n', titles), parts, [])
         {
-            Runbook = new(newest.Plan.RunbookId, newest.Plan.RunbookVersion, Owner: null),
             Warnings = [.. new UndoWarningFormatter(changes).ListWarnings(later)],
         };
         var unselected = later.Select(change => change.ToRemaining("it ran later, and may have used what this undo removes"));
@@ -109,8 +106,7 @@ public sealed class UndoRequestBuilder(
     {
         if (!change.IsWritten)
             return UndoableChangeFinder.IsAutomatic(change.Step);
-        return format.Supports(FormatFeature.UndoOfWrittenRollbacks) && change.Run.Plan.RunbookId == AdHocCommand.RunbookId
-            && UndoableChangeFinder.FindProblem(change, time.GetUtcNow()) is null;
+        return change.Run.Plan.RunbookId == AdHocCommand.RunbookId && UndoableChangeFinder.FindProblem(change, time.GetUtcNow()) is null;
     }
 
     private string? FindProblem(Session run, UndoableChangeFinder finder, bool hasChanges)

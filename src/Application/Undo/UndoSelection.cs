@@ -31,7 +31,7 @@ public sealed record UndoSelection(PlanRequest? Request, Refusal? Refusal)
 
 /// <summary>The runs that the undo of a job covers.</summary>
 /// <param name="Runs">The runs to undo, or none for all runs of the ticket that the actor can see. With a ticket, they pass its barrier.</param>
-/// <param name="SelectionIds">The changes to add to the offered selection. Null asks for the narrower selection of release 1.1.0.</param>
+/// <param name="SelectionIds">The changes to add to the offered selection. Null asks for the narrower default selection.</param>
 public sealed record UndoJob(string? Ticket, ImmutableArray<SessionId> Runs, IReadOnlyCollection<string>? SelectionIds)
 {
     /// <summary>The changes that the requester keeps.</summary>

@@ -32,7 +32,7 @@ public interface IAuditDelivery : IGrainWithStringKey
     /// Records a user's decision about the retry after the given failure count. Has no effect if that retry is no longer current.
     /// </summary>
     /// <param name="state"><c>accepted</c>, <c>deferred</c>, <c>escalated</c>, <c>resolved</c> or <c>dismissed</c>.</param>
-    /// <param name="acknowledgementId">The acknowledgement that holds the decision. Servers of earlier releases do not send it.</param>
+    /// <param name="acknowledgementId">The acknowledgement that holds the decision.</param>
     [Alias("Review")]
     Task<AssuranceReply> RecordRetryReviewAsync(Actor actor, string provider, int failures, string state, string? traceId, string? acknowledgementId);
 

@@ -36,7 +36,7 @@ public interface IBreakGlass : IGrainWithStringKey
     Task<BreakGlassReply> DeclareEmergencyChangeAsync(
         Actor actor, SessionId session, string ticketId, string reason, ImmutableArray<string> bypassedApprovers, string? traceId);
 
-    /// <summary>Records and announces an emergency login, which an auditor must review. Requires the ninth format level.</summary>
+    /// <summary>Records and announces an emergency login, which an auditor must review.</summary>
     [Alias("IssueLogin")]
     Task<BreakGlassReply> IssueLoginAsync(Actor person, string id, string reason, int hours, string? traceId);
 

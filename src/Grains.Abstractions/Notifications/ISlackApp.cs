@@ -11,7 +11,7 @@ public interface ISlackApp : IGrainWithStringKey
     [Alias("EnsureRunning"), OneWay]
     Task EnsureRunningAsync();
 
-    /// <summary>Asks Slack about each channel's app token, and returns the channels whose buttons do not work. Needs format level 11.</summary>
+    /// <summary>Asks Slack about each channel's app token, and returns the channels whose buttons do not work.</summary>
     [Alias("ListProblems"), AlwaysInterleave]
     Task<ImmutableArray<NamedValue>> ListProblemsAsync();
 }

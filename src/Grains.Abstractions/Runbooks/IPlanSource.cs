@@ -3,8 +3,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Runbooks;
 
 /// <summary>
-/// Tells the planners on all silos whether their caches are current (docs/adr/0040). The runbook catalog implements it, keyed by tenant. The
-/// interface is separate from <see cref="IRunbookCatalog"/> so that the latter keeps the version that silos of the previous release accept.
+/// Tells the planners on all silos whether their caches are current (docs/adr/0040). The runbook catalog implements it, keyed by tenant.
 /// </summary>
 [Alias("cavra.IPlanSource")]
 public interface IPlanSource : IGrainWithStringKey

@@ -13,7 +13,7 @@ public interface ISchedule : IGrainWithStringKey
     Task<ScheduleReply> SaveScheduleAsync(Actor actor, Schedule schedule, long? version, string? traceId);
 
     /// <summary>Deletes the schedule and its history. Sessions that it started continue.</summary>
-    /// <param name="version">The expected version, or null for any version. Silos of earlier releases ignore it.</param>
+    /// <param name="version">The expected version, or null for any version.</param>
     [Alias("Remove")]
     Task<ScheduleReply> DeleteScheduleAsync(Actor actor, string? traceId, long? version = null);
 

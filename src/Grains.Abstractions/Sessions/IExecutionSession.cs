@@ -8,7 +8,7 @@ using Orleans.CodeGeneration;
 namespace Cavra.Actors.Sessions;
 
 /// <summary>One execution of a runbook for a ticket. Keyed by session ID.</summary>
-[Alias("cavra.IExecutionSession"), Version(2)]
+[Alias("cavra.IExecutionSession"), Version(3)]
 public interface IExecutionSession : IGrainWithIntegerKey
 {
     /// <summary>Executes a user's command and returns the updated session or a refusal.</summary>
@@ -62,17 +62,6 @@ public interface IExecutionSession : IGrainWithIntegerKey
     Task<bool> IsUsingTargetsAsync();
 
     /// <summary>
-    /// Notifies the observer of every commit until a notification fails, the observer unsubscribes or this activation ends. Observers must
-    /// resubscribe periodically; the call is idempotent. Used only while some servers lack <see cref="Streams.IRunPublisher"/>.
-    /// </summary>
-    [Alias("Follow"), AlwaysInterleave]
-    Task SubscribeAsync(ISessionFollower follower);
-
-    /// <summary>Stops notifying the observer.</summary>
-    [Alias("Unfollow"), AlwaysInterleave, OneWay]
-    Task UnsubscribeAsync(ISessionFollower follower);
-
-    /// <summary>
     /// Signals that something the session is waiting for may have changed. The session rechecks and reapplies the side effects that its
     /// state requires. Idempotent.
     /// </summary>
@@ -86,11 +75,15 @@ public interface IExecutionSession : IGrainWithIntegerKey
     [Alias("Overdue"), OneWay]
     Task OnDeadlineMissedAsync();
 
-    /// <summary>
-    /// Called when the worker or its channel is lost (<paramref name="lost"/>) or recovers. Affects only the current assignment.
-    /// </summary>
-    [Alias("WorkerChanged"), OneWay]
-    Task OnWorkerConnectionChangedAsync(WorkerId worker, AssignmentId assignment, bool lost);
+    /// <summary>Called when the worker or its channel is lost. Affects only the current assignment.</summary>
+    /// <param name="isSilent">Whether the worker went silent instead of closing its connection.</param>
+    [Alias("WorkerLost"), OneWay]
+    Task OnWorkerLostAsync(WorkerId worker, AssignmentId assignment, bool isSilent);
+
+    /// <summary>Called when the worker reconnects. Affects only the current assignment.</summary>
+    /// <param name="release">The worker's version, if it reports one.</param>
+    [Alias("WorkerReconnected"), OneWay]
+    Task OnWorkerReconnectedAsync(WorkerId worker, AssignmentId assignment, string? release);
 
     /// <summary>
     /// Called periodically while a worker holds a slot for this session, to repair lost messages. Based on its stored state, the session

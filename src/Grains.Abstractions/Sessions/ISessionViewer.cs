@@ -4,7 +4,7 @@ namespace Cavra.Actors.Sessions;
 
 /// <summary>
 /// Reads parts of a session's current state (see <see cref="ISessionSnapshot"/>). The grain key is the session ID. Each read returns null if
-/// the tenant has no such session. Silos of the previous release lack this interface, so call it only from format level 7.
+/// the tenant has no such session.
 /// </summary>
 [Alias("cavra.ISessionViewer")]
 public interface ISessionViewer : IGrainWithIntegerKey

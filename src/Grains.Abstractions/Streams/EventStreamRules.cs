@@ -1,5 +1,4 @@
 using Cavra.Actors.Changes;
-using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.Streams;
 
@@ -11,9 +10,6 @@ public static class EventStreamRules
     /// older inboxes.
     /// </summary>
     public static readonly TimeSpan MaxInboxAge = TimeSpan.FromDays(7);
-
-    /// <summary>Whether all servers support streams. Until they do, events go to grain observers.</summary>
-    public static bool UsesStreams(this IClusterFormat format) => format.Supports(FormatFeature.EventStreams);
 }
 
 /// <summary>A message in a tenant's change stream.</summary>

@@ -3,10 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Streams;
 
-/// <summary>
-/// Publishes a session's events. The grain key is the session ID. This interface is separate from <see cref="IExecutionSession"/> so that
-/// the latter keeps the version that silos of the previous release accept.
-/// </summary>
+/// <summary>Publishes a session's events. The grain key is the session ID.</summary>
 [Alias("cavra.IRunPublisher")]
 public interface IRunPublisher : IGrainWithIntegerKey
 {

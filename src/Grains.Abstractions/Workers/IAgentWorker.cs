@@ -9,7 +9,7 @@ namespace Cavra.Actors.Workers;
 /// The grain of a registered worker, keyed by worker ID. Sessions and dispatchers call it. It is reentrant and never waits for a session:
 /// its calls to sessions are one-way.
 /// </summary>
-[Alias("cavra.IAgentWorker"), Version(1)]
+[Alias("cavra.IAgentWorker"), Version(2)]
 public interface IAgentWorker : IGrainWithStringKey
 {
     /// <summary>
@@ -61,8 +61,8 @@ public interface IAgentWorker : IGrainWithStringKey
     Task ConfirmAssignmentAsync(SessionId session, AssignmentId assignment);
 
     /// <summary>
-    /// Sends the update's frames, like <see cref="DeliverFrameAsync"/>, and records the session's activity. Returns false if a frame could not be
-    /// sent.
+    /// Sends the update's frames and records the session's activity. Returns false if no channel is open; the session resends when the worker
+    /// reconnects. If the assignment is unknown, as after a server restart, a slot is reserved as by <see cref="ReserveSlotAsync"/>.
     /// </summary>
     [Alias("Update")]
     Task<bool> UpdateAssignmentAsync(AssignmentUpdate update);
@@ -70,26 +70,6 @@ public interface IAgentWorker : IGrainWithStringKey
     /// <summary>Sends the assignment's final frame if the worker is reachable, and releases the slot. Idempotent.</summary>
     [Alias("End")]
     Task EndAssignmentAsync(CancelFrame finalFrame);
-
-    /// <summary>
-    /// Records whether the assignment is running a step. The worker state (idle, assigned or executing) is derived from this flag.
-    /// </summary>
-    [Alias("MarkRunning"), OneWay]
-    Task MarkRunningAsync(AssignmentId assignment, bool running);
-
-    /// <summary>
-    /// Records whether the assignment's session is waiting for a person. Waiting sessions do not use up the worker's capacity, up to its
-    /// limit for such sessions.
-    /// </summary>
-    [Alias("MarkWaiting"), OneWay]
-    Task MarkWaitingAsync(AssignmentId assignment, bool waiting);
-
-    /// <summary>
-    /// Sends a frame to the worker. Returns false if no channel is open; the session resends when the worker reconnects. If the assignment
-    /// is unknown, as after a server restart, a slot is reserved as by <see cref="ReserveSlotAsync"/>.
-    /// </summary>
-    [Alias("Deliver")]
-    Task<bool> DeliverFrameAsync(SessionFrame frame);
 
     /// <summary>
     /// Returns true if a heartbeat received after <paramref name="since"/> no longer lists the assignment, which means that none of its
@@ -118,6 +98,10 @@ public interface IAgentWorker : IGrainWithStringKey
     [Alias("Drain")]
     Task<WorkerReply> DrainAsync(Actor actor, string reason);
 
+    /// <summary>Drains the worker until an admin undrains or removes it, even if it restarts.</summary>
+    [Alias("KeepDrained")]
+    Task<WorkerReply> KeepDrainedAsync(Actor actor, string reason);
+
     /// <summary>Resumes assigning sessions to a draining worker.</summary>
     [Alias("Undrain")]
     Task<WorkerReply> StopDrainingAsync(Actor actor, string reason);
@@ -128,12 +112,16 @@ public interface IAgentWorker : IGrainWithStringKey
     /// </summary>
     [Alias("Unregister")]
     Task<WorkerReply> UnregisterAsync();
+
+    /// <summary>Removes the worker for an operator and retires its keys. Refused with <c>worker_has_sessions</c> while it holds sessions.</summary>
+    [Alias("Remove")]
+    Task<WorkerReply> RemoveWorkerAsync(Actor actor, string reason);
 }
 
 /// <summary>Sends frames to a worker. Implemented by the server that holds the worker's socket, or by the server's built-in engine.</summary>
 /// <remarks>
 /// This interface was released without an alias, so its wire name includes its namespace and assembly. Do not move it or add an alias:
-/// servers of the previous release would reject every call.
+/// a worker that runs a step during an upgrade would reject every call.
 /// </remarks>
 public interface IAgentChannel : IGrainObserver
 {

@@ -4,7 +4,6 @@ using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Domain.BreakGlass;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
@@ -18,7 +17,7 @@ namespace Cavra.Actors.Grains.BreakGlass;
 /// </summary>
 [GrainType("breakglass")]
 internal sealed partial class BreakGlassGrain(
-    IBreakGlassStore store, IAuditLog audit, TimeProvider time, ILogger<BreakGlassGrain> log, IClusterFormat format,
+    IBreakGlassStore store, IAuditLog audit, TimeProvider time, ILogger<BreakGlassGrain> log,
     DeciderDirectory? deciders = null, IRemovedSubjects? removals = null)
     : Grain,
         IBreakGlass,
@@ -147,7 +146,7 @@ internal sealed partial class BreakGlassGrain(
             traceId,
             BreakGlassProjection.FormatAuditDetail(updated, change)
         );
-        var outbox = BreakGlassProjection.BuildOutboxRows(updated, change, canResolve: format.Supports(FormatFeature.ResolvedIncidents));
+        var outbox = BreakGlassProjection.BuildOutboxRows(updated, change);
         var outcome = await store.SaveItemAsync(new(updated, version), [auditEntry], outbox);
         if (outcome != AppendOutcome.Committed)
         {

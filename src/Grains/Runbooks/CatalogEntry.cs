@@ -36,11 +36,6 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
         CredentialIds = [.. Runbook.EnumerateAllSteps().SelectMany(s => s.Step.Credentials).Select(c => c.Id).Distinct(StringComparer.Ordinal)],
     };
 
-    internal static Refusal CreateFormatTooNewRefusal(FormatLevelRequirement field, int level) => Refusal.Create(
-        ApiError.ClusterUpgrading,
-        $"{field.Path} requires data format level {field.Level}, but the cluster is at level {level} because some servers or workers run an "
-            + "earlier release. List them with `cavra cluster status`, upgrade them, and try again.");
-
     internal static Refusal CreateOutdatedRefusal(string id, string problems) => Refusal.Create(
         ApiError.RunbookNotFound, $"{id} was saved by an earlier release and is no longer valid: {problems} Fix it and save it again.");
 

@@ -1,6 +1,5 @@
 using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Loading;
@@ -82,10 +81,6 @@ internal sealed partial class RunbookCatalogGrain
         var loaded = RunbookLoader.Load(file.Text, RunbookLoader.GetFormatForContentType(file.ContentType), pending.Usable, commitFile.Id);
         if (loaded.Runbook is not { } runbook)
             return [.. loaded.Problems.Select(p => FileProblem.FromRunbookProblem(file.Path, p))];
-        // A server of an earlier release would not recognize a file without an ID, and would archive its runbook at the next sync.
-        var required = commitFile.IsNamedByFile ? new(FormatFeature.RunbooksNamedByFile, "A file without runbook_id") : loaded.RequiredFormat;
-        if (required.Level > format.Level)
-            return [CreateFileProblem(CatalogEntry.CreateFormatTooNewRefusal(required, format.Level).Detail)];
         (runbook, var folderRefusal) = await ResolveFoldersAsync(runbook, file.Folders);
         if (folderRefusal is not null) return [CreateFileProblem(folderRefusal.Detail)];
         var current = FindLatestDocument(runbook.RunbookId);

@@ -2,7 +2,6 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Policy.Workers;
@@ -28,7 +27,6 @@ internal sealed partial class RunbookCatalogGrain(
     InventoryDirectory inventory,
     AccessMapProvider access,
     IInputFileStore files,
-    IClusterFormat format,
     ISourceDirectory sources
 ) : Grain, IRunbookCatalog, IPlanSource
 {
@@ -109,8 +107,6 @@ internal sealed partial class RunbookCatalogGrain(
         if (current?.Digest == digest && !takesOver && HasSameOptionalInputs(runbook))
             return CreateStoredReply(current, isNew: false, isUnchanged: true);
         if ((RefuseIfSynced(current) ?? NamingFileRules.CheckUpload(command, current)) is { } conflict) return CreateRefusedReply([], conflict);
-        if (loaded.RequiredFormat.Level > format.Level)
-            return CreateRefusedReply([], CatalogEntry.CreateFormatTooNewRefusal(loaded.RequiredFormat, format.Level));
         if (await ListRestrictionsAsync(loaded) is [_, ..] restrictions) return CreateRefusedReply(restrictions, null);
         var endedGrants = (command.GrantedDigests.IsDefault ? [] : command.GrantedDigests)
             .Where(granted => granted.Value != digest && granted.Value != new RunbookBehavior(runbook).ComputeDigest());

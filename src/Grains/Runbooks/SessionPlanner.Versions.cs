@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
@@ -24,6 +23,6 @@ internal sealed partial class SessionPlanner
     {
         if (current?.Digest == CanonicalRunbookSerializer.ComputeDigest(runbook)) return current.FollowsAuthor;
         await EnsureRegistriesCurrentAsync(registryStamp);
-        return format.Supports(FormatFeature.AuthorsFailureRules) && policy.GetForTenant(tenant).Settings.FollowsAuthors;
+        return policy.GetForTenant(tenant).Settings.FollowsAuthors;
     }
 }

@@ -52,7 +52,6 @@ internal sealed partial class SessionPlanner(
     InventoryDirectory inventory,
     IInputFileStore files,
     FolderIndexLoader folders,
-    IClusterFormat format,
     WallClock clock,
     IOnCallDirectory onCall,
     PlanAuthorizer access,
@@ -78,8 +77,6 @@ internal sealed partial class SessionPlanner(
 
     private SourceRunbookLoader SourceRunbooks => field ??= new(tenant, runbooks, threads);
 
-    private bool CanSaveOnHosts => format.Supports(FormatFeature.AutomaticHostRollback);
-
     /// <summary>Plans the run that reverses the request's <see cref="PlanRequest.Undo"/>.</summary>
     public async Task<PlanReply> PlanUndoAsync(PlanRequest request, string registryStamp)
     {
@@ -95,10 +92,8 @@ internal sealed partial class SessionPlanner(
     public async Task<PlanReply> PlanCommandAsync(PlanRequest request, string registryStamp)
     {
         await EnsureRegistriesCurrentAsync(registryStamp);
-        var scope = new CommandScope(format.Level, inventory.GetSnapshot(tenant));
+        var scope = new CommandScope(FormatLevel.Newest, inventory.GetSnapshot(tenant));
         var typed = request.Command!;
-        if (scope.FindMissingFormat(typed) is { } missing)
-            return new() { Problems = [CatalogEntry.CreateFormatTooNewRefusal(missing, format.Level)] };
         // Only several commands can take long to arrange.
         var arranged = typed.Then.IsDefaultOrEmpty ? scope.Arrange(typed) : await threads.RunAsync(tenant, () => scope.Arrange(typed));
         request = request with { Command = arranged };
@@ -107,7 +102,7 @@ internal sealed partial class SessionPlanner(
         if (runbook is null) return new() { Problems = [invalid!] };
         return await PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(runbook, request.Command!.Text, time.GetUtcNow())!, registryStamp);
 
-        (Runbook?, Refusal?) Build() => (AdHocRunbookBuilder.BuildRunbook(arranged, out var refusal, format.Level), refusal);
+        (Runbook?, Refusal?) Build() => (AdHocRunbookBuilder.BuildRunbook(arranged, out var refusal, FormatLevel.Newest), refusal);
     }
 
     private async Task<PlanReply> PlanWithOpenInputsAsync(PlanRequest request, CatalogEntry entry, string registryStamp)
@@ -171,8 +166,8 @@ internal sealed partial class SessionPlanner(
         sources.RefreshAsync(CancellationToken.None));
 
     /// <summary>
-    /// Refreshes the registries and returns whether the hosts or credentials changed. A server of the previous release does not change the
-    /// stamp when it adds a host or credential that the runbook needs.
+    /// Refreshes the registries and returns whether the hosts or credentials changed. The stamp does not change if the
+    /// notification about a new host or credential was lost.
     /// </summary>
     private async Task<bool> TryFindRegistryChangesAsync()
     {
@@ -205,14 +200,13 @@ internal sealed partial class SessionPlanner(
             subjects.Version,
             GetPlanOrigin(entry.Document) is { Signed: true },
             IsScheduled: request.Origin?.Source == SessionSource.Schedule,
-            CanDeferReadChecks: format.Supports(FormatFeature.DeferredReadChecks),
-            IsUnattended: request.Origin?.Source is SessionSource.Schedule or SessionSource.Hook && format.Supports(FormatFeature.UnattendedRuns)
+            IsUnattended: request.Origin?.Source is SessionSource.Schedule or SessionSource.Hook
         );
         // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
         var canCachePlan = !secondEvaluator.IsConfigured && SecretInputDetector.ListSealedInputs(entry.Runbook.Inputs).IsEmpty
             && request is { Shadow: false, Draft: null, Command: null, Undo: null, Emergency: null, OnlyReads: false, SkippedHosts.IsDefault: true };
         // Policy requirements depend on the current time and the requester, so those replies are not cached.
-        var canCacheReply = canCachePlan && CanSaveOnHosts && request.InputsJson.IsEmpty && !policyData.HasRequirements;
+        var canCacheReply = canCachePlan && request.InputsJson.IsEmpty && !policyData.HasRequirements;
         if (canCacheReply && plans.FindReply(key) is { } cached)
             return cached;
         var compileRequest = await AddSecretCipherAsync(await CreateCompileRequestAsync(request, entry, policyData, key));
@@ -281,20 +275,19 @@ internal sealed partial class SessionPlanner(
             IsUnattended = key.IsUnattended,
             SkippedHosts = request.SkippedHosts,
             IsForFutureRuns = request.IsForFutureRuns,
-            CanDeferReadChecks = key.CanDeferReadChecks,
-            SharedFormatLevel = format.Level,
-            InfersRollbacks = CanSaveOnHosts && (request.Command is not null || entry.IsMarkdown),
+            SharedFormatLevel = FormatLevel.Newest,
+            InfersRollbacks = request.Command is not null || entry.IsMarkdown,
             ReadGrants = await PreviewGrantReader.ListAsync(grants, request, entry.Runbook, policyData, time.GetUtcNow()),
             HasExternalPolicy = secondEvaluator.IsConfigured,
-            InspectsChanges = format.Supports(FormatFeature.ChangeInspections) && !request.Shadow,
+            InspectsChanges = !request.Shadow,
             DeclinesDiff = request.Command is { DeclinesDiff: true },
-            IsHostByHost = request.Command is { IsHostByHost: true } && format.Supports(FormatFeature.HostByHostCommands),
+            IsHostByHost = request.Command is { IsHostByHost: true },
             OmitsLateRowPreviews = request.Command is { ShouldShowDiff: true },
-            SavedCopyLifetime = CanSaveOnHosts ? options.SavedCopyLifetime : TimeSpan.Zero,
+            SavedCopyLifetime = options.SavedCopyLifetime,
             InputsJson = request.InputsJson,
             SharedTerminal = request.Command?.Block?.Terminal,
             AsksWhenUnhealthy = request.Command is { AsksWhenUnhealthy: true },
-            PausesOnFailure = request.Command is { PausesOnFailure: true } && format.Supports(FormatFeature.PausesOnFailure),
+            PausesOnFailure = request.Command is { PausesOnFailure: true },
             IsWrapped = request.Command is { IsWrapped: true },
             IsForAiAgent = request is { Command: not null, Actor.Source: SessionSource.Agent },
             Policy = policyData,
@@ -304,11 +297,11 @@ internal sealed partial class SessionPlanner(
             Folders = await folders.LoadAsync(tenant, entry.Runbook, CancellationToken.None),
         };
 
-    /// <summary>Hides privileged reads and offers a grant for them, and adds the numbered steps that the caller's release expects.</summary>
+    /// <summary>Hides privileged reads and offers a grant for them, and adds the numbered steps that the caller expects.</summary>
     private async Task<CompiledPlan> CompleteCommandAsync(CompileRequest compileRequest, CompiledPlan compiled, PlanRequest request)
     {
         compiled = await OfferReadGrantAsync(compileRequest, compiled, request);
-        if (!request.Command!.ShouldShowDiff || !format.Supports(FormatFeature.CommandPreviews))
+        if (!request.Command!.ShouldShowDiff)
             return compiled;
         var isInline = request.Command.InlinesPreviews && compileRequest.InspectsChanges;
         return await new PreviewStepAdapter(compileRequest, isInline, CompileAdaptedAsync).AddStepsAsync(compiled);

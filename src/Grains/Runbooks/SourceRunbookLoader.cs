@@ -31,9 +31,6 @@ internal sealed class SourceRunbookLoader(TenantId tenant, IRunbookStore store, 
 
     public async Task<UndoableChanges> AddOwnerAsync(UndoableChanges changes)
     {
-        if (changes.Parts[0].Runbooks.IsDefault)
-            return changes.Runbook is { } only ? changes with { Runbook = await AddOwnerAsync(only) } : changes;
-
         var owned = new Dictionary<SourceRunbook, SourceRunbook>();
         foreach (var source in changes.Parts.SelectMany(part => part.Runbooks).Distinct())
             owned[source] = await AddOwnerAsync(source);

@@ -12,7 +12,7 @@ internal sealed partial class ScheduleGrain
     {
         var stored = _stored!;
         var now = GetTruncatedUtcNow();
-        if (ScheduleClockRules.Rewind(stored, now, CanRepeatOccurrences) is not { } rewound)
+        if (ScheduleClockRules.Rewind(stored, now) is not { } rewound)
             return true;
         LogRewound(Key.Name, stored.ProcessedThrough);
         var audit = ScheduleRecordFactory.CreateRewindAuditEntry(Key.Tenant, Key.Name, stored.ProcessedThrough, now);

@@ -6,7 +6,6 @@ using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
@@ -26,7 +25,6 @@ internal sealed partial class ScheduleGrain(
     WallClock clock,
     ILogger<ScheduleGrain> log,
     IScheduleOwnerValidator owners,
-    IClusterFormat format,
     IGrantStore grants,
     ScheduleMetrics? metrics = null,
     TrialMode? trial = null)
@@ -36,11 +34,6 @@ internal sealed partial class ScheduleGrain(
     private StoredSchedule? _stored;
 
     private (TenantId Tenant, string Name) Key => ScheduleGrainKey.Parse(this.GetPrimaryKeyString());
-
-    // A server of an earlier release would open an incident for the notification that resolves one.
-    private bool CanResolveIncidents => format.Supports(FormatFeature.ResolvedIncidents);
-
-    private bool CanRepeatOccurrences => format.Supports(FormatFeature.RepeatedOccurrences);
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken) => _stored = await store.LoadScheduleAsync(Key.Tenant, Key.Name);
 
@@ -110,7 +103,7 @@ internal sealed partial class ScheduleGrain(
         if (conflict is not null) return conflict;
         if (stored.Schedule.Paused is null) return new(stored.Schedule);
         var now = GetTruncatedUtcNow();
-        stored = ScheduleClockRules.Rewind(stored, now, CanRepeatOccurrences) ?? stored;
+        stored = ScheduleClockRules.Rewind(stored, now) ?? stored;
         // If the owner may no longer run it, the person who resumes it becomes the owner.
         var owner = await owners.GetDenialReasonAsync(stored.Tenant, stored.Schedule.Owner) is null ? stored.Schedule.Owner : actor.Person;
         var times = ScheduleCalculator.ForSchedule(stored.Tenant, stored.Schedule);
@@ -179,7 +172,7 @@ internal sealed partial class ScheduleGrain(
     {
         var expectedVersion = _stored?.RowVersion ?? 0;
         next = next with { RowVersion = expectedVersion == 0 ? next.RowVersion : expectedVersion + 1 };
-        if (_stored is not null) outbox = [.. outbox, .. ScheduleNotificationBuilder.BuildHistoryRows(_stored, next, CanResolveIncidents)];
+        if (_stored is not null) outbox = [.. outbox, .. ScheduleNotificationBuilder.BuildHistoryRows(_stored, next)];
         var outcome = await store.SaveScheduleAsync(next, expectedVersion, audit, outbox);
         if (outcome == AppendOutcome.Committed)
         {
@@ -194,7 +187,7 @@ internal sealed partial class ScheduleGrain(
     }
 
     private OutboxRow[] ResolveIncidentIf(bool isOpen, StoredSchedule stored, DateTimeOffset now) =>
-        isOpen && CanResolveIncidents ? [ScheduleNotificationBuilder.CreateResolvedRow(stored, now)] : [];
+        isOpen ? [ScheduleNotificationBuilder.CreateResolvedRow(stored, now)] : [];
 
     private static Schedule WithUpdateMetadata(Schedule schedule, Actor actor, DateTimeOffset now, long version) =>
         schedule with { Version = version, UpdatedAt = now, UpdatedBy = actor.Subject };

@@ -4,7 +4,6 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Wire;
@@ -35,8 +34,7 @@ internal sealed partial class ExecutionSession
             ShellStateScope = SessionShellStateGuard.GetKeyScope(session, step),
             ParentId = step.Hosts.IsDefaultOrEmpty ? null : session.ParentId,
             Requester = session.RequestedBy,
-            CanCombineCommits = isAdHocRead && session.Steps[run.StepNumber - 1].CredentialsUsed.IsEmpty
-                && _format.Supports(FormatFeature.CombinedCommits),
+            CanCombineCommits = isAdHocRead && session.Steps[run.StepNumber - 1].CredentialsUsed.IsEmpty,
         };
     }
 

@@ -8,11 +8,9 @@ using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Grains.Sessions.Telemetry;
-using Cavra.Actors.Grains.Workers;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -45,7 +43,6 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
     private readonly SessionVoteHandler _voting;
     private readonly SessionEventBroadcaster _followers;
     private readonly SessionOverviewCache? _overview;
-    private readonly IClusterFormat _format;
     private readonly IEventPublisher? _publisher;
     private readonly IStepCheckSource _stepChecks;
     private InboxFollowerRegistry? _inboxes;
@@ -60,7 +57,6 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         ILogger<ExecutionSession> log,
         IStepCheckSource stepChecks,
         IGrantStore grants,
-        IClusterFormat format,
         ShellStateProtector protector,
         IExternalPolicyEngine secondEvaluator,
         IChangeRecordReader changeRecords,
@@ -72,10 +68,9 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         FolderIndexLoader? folders = null
     )
     {
-        (_format, _publisher, _stepChecks) = (format, publisher, stepChecks);
+        (_publisher, _stepChecks) = (publisher, stepChecks);
         _context = new(new(this.GetPrimaryKeyLong()), GrainFactory, time, options, log, wallClock);
-        _stored = new(
-            _context, journal, this, telemetry, hasSecondEvaluator: secondEvaluator.IsConfigured, format, protector, stepChecks, grants, folders);
+        _stored = new(_context, journal, this, telemetry, hasSecondEvaluator: secondEvaluator.IsConfigured, protector, stepChecks, grants, folders);
         _deadlines = new(_context, _stored, this, OnTimerTickAsync, DelayDeactivation);
         _targets = new(_context, _stored, targets);
         _dispatch = new(_context, _stored, _targets);
@@ -100,7 +95,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
             return new() { Refusal = Refusal.Create(ApiError.NotFound, "run not found") };
         if (command is CreateSession create)
         {
-            var reply = await _commands.CreateNewSessionAsync(!_format.Supports(FormatFeature.PolicyFacts) ? create with { Facts = null } : create);
+            var reply = await _commands.CreateNewSessionAsync(create);
             if (_stored is { Current: null, IsStale: false }) ReleaseWaitersAndDeactivate();
             return reply;
         }
@@ -154,7 +149,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         var isQueued = await _queue.IsStepQueuedAsync(session) == true;
         var why = SessionWaitExplainer.BuildWhyView(
             session, _context.UtcNow, explanation, locks, holders, isQueued, await DescribeWorkerSilenceAsync(session));
-        if (!_format.Supports(FormatFeature.LockTakeovers) || !LockTakeoverRules.CanRequest(session)) return why;
+        if (!LockTakeoverRules.CanRequest(session)) return why;
         if (session.TargetsWaitSince is null) (locks, holders) = await _targets.DescribeBlockingLocksAsync(session);
         var offers = LockTakeoverRules.FindOffers(session, locks, holders).ToImmutableArray();
         return offers.IsEmpty ? why : why with { TakeoverOffers = offers };
@@ -172,18 +167,6 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
 
     public async Task<bool> IsUsingTargetsAsync() =>
         await _stored.TryEnsureLoadedAsync() ? await _targets.AreLocksHeldAsync() : throw new StoreUnavailableException();
-
-    public Task SubscribeAsync(ISessionFollower follower)
-    {
-        _followers.AddFollower(follower);
-        return Task.CompletedTask;
-    }
-
-    public Task UnsubscribeAsync(ISessionFollower follower)
-    {
-        _followers.RemoveFollower(follower);
-        return Task.CompletedTask;
-    }
 
     public Task FollowAsync(RunFollower follower)
     {
@@ -235,9 +218,11 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         return !_stored.IsStale && _stored.Current is { } session && (!session.IsCurrentAssignment(worker, assignment) || session.Placement.Lost);
     }
 
-    public Task OnWorkerConnectionChangedAsync(WorkerId worker, AssignmentId assignment, bool lost) => _effects.ApplyWorkerUpdateAsync(
-        lost ? new SessionInput.WorkerDisconnected(worker, assignment, SilentWorkerContext.IsSilent)
-            : new SessionInput.WorkerReconnected(worker, assignment, WorkerReleaseContext.Release));
+    public Task OnWorkerLostAsync(WorkerId worker, AssignmentId assignment, bool isSilent) =>
+        _effects.ApplyWorkerUpdateAsync(new SessionInput.WorkerDisconnected(worker, assignment, isSilent));
+
+    public Task OnWorkerReconnectedAsync(WorkerId worker, AssignmentId assignment, string? release) =>
+        _effects.ApplyWorkerUpdateAsync(new SessionInput.WorkerReconnected(worker, assignment, release));
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {

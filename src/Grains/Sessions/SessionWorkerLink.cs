@@ -73,7 +73,7 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
         {
             var (worker, assignment, reason) = _pendingReleases.Dequeue();
             var cancelFrame = SessionFrameFactory.CreateCancelFrame(session, assignment, reason);
-            if (!await context.TryApplyEffectAsync(() => GetWorkerGrain(worker).EndAssignmentWithFallbackAsync(cancelFrame)))
+            if (!await context.TryApplyEffectAsync(() => GetWorkerGrain(worker).EndAssignmentAsync(cancelFrame)))
                 _pendingReleases.Enqueue((worker, assignment, reason));
         }
     }
@@ -97,7 +97,7 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
 
         var framesSent = false;
         var isDelivered = await context.TryApplyEffectAsync(async () =>
-            framesSent = await GetWorkerGrain(worker).UpdateAssignmentWithFallbackAsync(update with { Frames = frames })
+            framesSent = await GetWorkerGrain(worker).UpdateAssignmentAsync(update with { Frames = frames })
         );
         if (isDelivered) _lastUpdate = update;
         if (framesSent) RecordSentFrames(session, frames);

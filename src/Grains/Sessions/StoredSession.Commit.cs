@@ -4,7 +4,6 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
@@ -171,8 +170,7 @@ internal sealed partial class StoredSession
                 .. SessionAuditBuilder.BuildAuditEntries(after, extras.By, now, traceId, extras.Action, events, extras.Command?.Actor.Ip),
                 .. extras.Audit,
             ],
-            Outbox = SessionNotificationBuilder.BuildOutboxRows(
-                before, after, events, context.Options.QuestionReminderDelays, canTrackWaits: format.Supports(FormatFeature.WaitNotifications)),
+            Outbox = SessionNotificationBuilder.BuildOutboxRows(before, after, events, context.Options.QuestionReminderDelays),
         };
     }
 }

@@ -6,7 +6,6 @@ using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Grains.Sessions.Telemetry;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -21,7 +20,6 @@ internal sealed partial class StoredSession(
     ISessionStoreListener listener,
     SessionTelemetry? telemetry,
     bool hasSecondEvaluator,
-    IClusterFormat format,
     ShellStateProtector protector,
     IStepCheckSource stepChecks,
     IGrantStore grants,
@@ -126,7 +124,6 @@ internal sealed partial class StoredSession(
         {
             Folders = _folders,
             HasExternalPolicy = hasSecondEvaluator,
-            SharedFormatLevel = format.Level,
             WallClockTime = context.WallClockNow,
         };
         return tenant is null ? decisionContext : stepChecks.AddToContext(decisionContext, tenant.Value);

@@ -56,7 +56,7 @@ public sealed class CommitImporter(
             UnreadPaths = [.. content.UnreadPaths],
             Folder = source.Path,
         };
-        var result = await grains.GetGrain<IRunbookCatalog>(source.Tenant.Value).InvokeOnCurrentReleaseAsync(c => c.ImportCommitAsync(command));
+        var result = await grains.GetGrain<IRunbookCatalog>(source.Tenant.Value).ImportCommitAsync(command);
         if (result.Refusal is not null || !result.Problems.IsEmpty) return new(result);
         var hostCount = 0;
         if (inventory is not null)

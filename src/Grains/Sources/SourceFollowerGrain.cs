@@ -1,6 +1,5 @@
 using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Domain.Sources;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sources;
 using Microsoft.Extensions.Logging;
 
@@ -11,7 +10,7 @@ namespace Cavra.Actors.Grains.Sources;
 /// </summary>
 [GrainType("source")]
 internal sealed partial class SourceFollowerGrain(
-    ISourceStore store, ISourceRepositoryClient repository, CommitImporter importer, IClusterFormat format, TimeProvider time,
+    ISourceStore store, ISourceRepositoryClient repository, CommitImporter importer, TimeProvider time,
     ILogger<SourceFollowerGrain> log)
     : Grain, ISourceFollower, IDisposable
 {
@@ -110,13 +109,7 @@ internal sealed partial class SourceFollowerGrain(
 
     private bool IsCommitImported(RunbookSource source, SourceRevision revision) =>
         source.State is { Problem: null } state && state.SourceVersion == source.Version && state.Commit?.Id == revision.CommitId
-        && state.SignersDigest == GetRecordedSigners(source) && (state.Ref == revision.Ref || !CanRecordRef);
-
-    // An earlier release drops the ref when it rewrites the state, so each source is synced once more when the upgrade is complete.
-    private bool CanRecordRef => format.Supports(FormatFeature.SourceRefs);
-
-    // A catalog of an earlier release drops the digest, so signed commits are verified once more when the upgrade is complete.
-    private string? GetRecordedSigners(RunbookSource source) => format.Supports(FormatFeature.SourceSigners) ? source.ComputeSignersDigest() : null;
+        && state.SignersDigest == source.ComputeSignersDigest() && state.Ref == revision.Ref;
 
     private async Task ImportAndRecordCommitAsync(RunbookSource source, CommitContent content)
     {
@@ -139,17 +132,16 @@ internal sealed partial class SourceFollowerGrain(
         var state = new SourceState
         {
             Commit = content.Commit,
-            Ref = CanRecordRef ? content.Ref : null,
-            Url = CanRecordRef ? source.Url : null,
-            SignersDigest = GetRecordedSigners(source),
+            Ref = content.Ref,
+            Url = source.Url,
+            SignersDigest = source.ComputeSignersDigest(),
             Runbooks = content.Files.Length,
             LeftOut = content.SkippedFiles,
             Warnings = await importer.ListWarningsAsync(source, content, _shutdown.Token),
             Hosts = hostCount,
             PolicyProposal = proposal,
         };
-        var update = SourceSyncUpdate.ForAppliedCommit(
-            source, state, result, content.IsHistoryRewritten, time.GetUtcNow(), canResolve: format.Supports(FormatFeature.ResolvedIncidents));
+        var update = SourceSyncUpdate.ForAppliedCommit(source, state, result, content.IsHistoryRewritten, time.GetUtcNow());
         await store.SaveSyncStateAsync(source, update.State, update.Audit, update.Notifications);
         LogCommitImported(source.Name, source.Tenant.Value, content.Commit.Id, result.Stored.Length, result.Retired.Length);
     }

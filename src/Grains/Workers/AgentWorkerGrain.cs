@@ -185,34 +185,22 @@ internal sealed class AgentWorkerGrain(
         return Task.CompletedTask;
     }
 
-    public async Task<bool> UpdateAssignmentAsync(AssignmentUpdate update)
+    public Task<bool> UpdateAssignmentAsync(AssignmentUpdate update)
     {
         var isSent = true;
-        foreach (var frame in update.Frames) isSent &= await DeliverFrameAsync(frame);
-        await MarkRunningAsync(update.AssignmentId, update.IsRunning);
+        foreach (var frame in update.Frames) isSent &= TrySendFrame(frame);
+        ApplyObservation(new WorkerCommand.MarkRunning(update.AssignmentId, update.IsRunning, AdvanceToCurrentTime()));
         ApplyObservation(new WorkerCommand.MarkWaiting(update.AssignmentId, update.AwaitsPeople, AdvanceToCurrentTime(), update.HasFiles));
-        return isSent;
+        return Task.FromResult(isSent);
     }
 
-    public async Task EndAssignmentAsync(CancelFrame finalFrame)
+    public Task EndAssignmentAsync(CancelFrame finalFrame)
     {
-        await DeliverFrameAsync(finalFrame);
-        await ReleaseSlotAsync(finalFrame.AssignmentId);
+        TrySendFrame(finalFrame);
+        return ReleaseSlotAsync(finalFrame.AssignmentId);
     }
 
-    public Task MarkRunningAsync(AssignmentId assignment, bool running)
-    {
-        ApplyObservation(new WorkerCommand.MarkRunning(assignment, running, AdvanceToCurrentTime()));
-        return Task.CompletedTask;
-    }
-
-    public Task MarkWaitingAsync(AssignmentId assignment, bool waiting)
-    {
-        ApplyObservation(new WorkerCommand.MarkWaiting(assignment, waiting, AdvanceToCurrentTime(), HasFiles: true));
-        return Task.CompletedTask;
-    }
-
-    public Task<bool> DeliverFrameAsync(SessionFrame frame)
+    private bool TrySendFrame(SessionFrame frame)
     {
         var isCancel = frame is CancelFrame;
         var decision = ApplyObservation(new WorkerCommand.UseSlot(frame.SessionId, frame.AssignmentId, isCancel, AdvanceToCurrentTime()));
@@ -220,13 +208,13 @@ internal sealed class AgentWorkerGrain(
         {
             var sending = _connection.SendAsync(frame, Status);
             if (!sending.IsCompletedSuccessfully) _ = CloseChannelIfSendFailsAsync(sending, Status.Channel?.ChannelId);
-            return Task.FromResult(true);
+            return true;
         }
 
         // The other sessions already know that this worker is lost; tell this one now.
         if (!isCancel && (!decision.IsAccepted || Status.IsSilent || Status.IsLossAnnounced))
             _connection.NotifySession(Status, frame.SessionId, frame.AssignmentId, lost: true);
-        return Task.FromResult(false);
+        return false;
     }
 
     public Task<bool> HasReleasedAssignmentAsync(AssignmentId assignment, DateTimeOffset since) =>
@@ -243,10 +231,13 @@ internal sealed class AgentWorkerGrain(
         return Task.FromResult(_directory.CreateView(Status));
     }
 
-    public async Task<WorkerReply> DrainAsync(Actor actor, string reason)
+    public Task<WorkerReply> DrainAsync(Actor actor, string reason) => StartDrainingAsync(actor, reason, isKept: false);
+
+    public Task<WorkerReply> KeepDrainedAsync(Actor actor, string reason) => StartDrainingAsync(actor, reason, isKept: true);
+
+    private async Task<WorkerReply> StartDrainingAsync(Actor actor, string reason, bool isKept)
     {
         var isSelfDrain = actor.Subject == Actor.ForWorker(_services.Id, actor.Tenant).Subject;
-        var isKept = WorkerDrainExtensions.IsKeptDrainRequested;
         return CreateReply(await Writer.ExecuteCommandAsync(
             now => new WorkerCommand.Drain(isSelfDrain ? WorkerMachine.SelfDrainReason : reason, now, isKept), actor, "worker.drain", reason));
     }
@@ -254,10 +245,10 @@ internal sealed class AgentWorkerGrain(
     public async Task<WorkerReply> StopDrainingAsync(Actor actor, string reason) =>
         CreateReply(await Writer.ExecuteCommandAsync(now => new WorkerCommand.Undrain(now), actor, "worker.undrain", reason));
 
+    public async Task<WorkerReply> RemoveWorkerAsync(Actor actor, string reason) => CreateReply(await _admission.RemoveAsync(actor, reason));
+
     public async Task<WorkerReply> UnregisterAsync()
     {
-        if (WorkerRemovalExtensions.CurrentRequest is var (remover, reason))
-            return CreateReply(await _admission.RemoveAsync(remover, reason));
         var returnCount = _connection.ReturnCount;
         var released = await _reclaimer.ReleaseSessionsForShutdownAsync(Status);
         var actor = Writer.CreateWorkerActor(Status.Registration);

@@ -54,9 +54,9 @@ internal sealed class WorkerConnection(WorkerGrainServices services, LocalWorker
     }
 
     public void NotifySession(WorkerStatus status, SessionId session, AssignmentId assignment, bool lost) =>
-        services.ObserveInBackground(SilentWorkerContext.CallWithSilentFlagAsync(
-            !_hasDisconnected, () => WorkerReleaseContext.CallWithReleaseAsync(status.Registration?.Version,
-                () => services.GetSession(session).OnWorkerConnectionChangedAsync(services.Id, assignment, lost))));
+        services.ObserveInBackground(lost
+            ? services.GetSession(session).OnWorkerLostAsync(services.Id, assignment, isSilent: !_hasDisconnected)
+            : services.GetSession(session).OnWorkerReconnectedAsync(services.Id, assignment, status.Registration?.Version));
 
     /// <summary>Adds the tenant's active policy to an assignment if the worker follows it and it is not the default policy.</summary>
     private SessionFrame AttachPolicy(SessionFrame frame, WorkerStatus status)

@@ -55,8 +55,6 @@ internal sealed class WorkerSlotReclaimer(WorkerGrainServices services)
         }
         catch (Exception e)
         {
-            // This also happens when a silo of the previous release does not know the method. The worker then waits for the session, as it
-            // did in that release.
             services.Logger.LogNotifyFailed(e, services.Id);
             return null;
         }

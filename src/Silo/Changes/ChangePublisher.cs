@@ -1,6 +1,5 @@
 using Cavra.Actors.Changes;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Streams;
 using Microsoft.Extensions.Hosting;
@@ -14,7 +13,7 @@ namespace Cavra.Actors.Silo.Changes;
 /// </summary>
 /// <param name="publisher">The stream publisher, or null in a process that is not a silo.</param>
 internal sealed partial class ChangePublisher(
-    SiloStorage storage, IGrainFactory grains, IClusterFormat format, TimeProvider time, ILogger<ChangePublisher> log,
+    SiloStorage storage, IGrainFactory grains, TimeProvider time, ILogger<ChangePublisher> log,
     IEventPublisher? publisher = null) : BackgroundService
 {
     private static readonly TimeSpan BatchInterval = TimeSpan.FromMilliseconds(250);
@@ -35,7 +34,7 @@ internal sealed partial class ChangePublisher(
     {
         try
         {
-            var publishing = PublishTenantChangesAsync(tenant, changes);
+            var publishing = publisher?.PublishChangesAsync(tenant, changes) ?? grains.GetGrain<IChangeRelay>(tenant.Value).PublishAsync(changes);
             publishing.Ignore();
             await publishing.WaitAsync(PublishTimeout, time);
         }
@@ -45,12 +44,6 @@ internal sealed partial class ChangePublisher(
             LogPublishFailed(tenant.Value, e.Message);
             foreach (var change in changes) storage.Changes.AddChange(tenant, change);
         }
-    }
-
-    private Task PublishTenantChangesAsync(TenantId tenant, ImmutableArray<Change> changes)
-    {
-        if (!format.UsesStreams()) return grains.GetGrain<IChangeFeed>(tenant.Value).PublishChangesAsync(changes);
-        return publisher?.PublishChangesAsync(tenant, changes) ?? grains.GetGrain<IChangeRelay>(tenant.Value).PublishAsync(changes);
     }
 
     [LoggerMessage(2508, LogLevel.Debug, "Tenant {TenantId}: cannot publish change notifications; retrying: {Reason}")]

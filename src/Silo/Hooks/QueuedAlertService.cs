@@ -34,11 +34,6 @@ internal sealed partial class QueuedAlertService(
             while (await grains.GetGrain<IHookReceiver>(hook).ProcessPendingWorkAsync().WaitAsync(cancellationToken))
                 cancellationToken.ThrowIfCancellationRequested();
         }
-        catch (TypeLoadException)
-        {
-            // The grain is active on a silo of the previous release. It moves when a delivery arrives through an upgraded server, or when
-            // that silo stops.
-        }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             LogQueueProcessingFailed(e, hook);

@@ -30,8 +30,7 @@ internal static class ApprovalDetailsLoader
             var hosts = step?.AllHosts ?? [];
             var command = index < request.Commands.Length ? SqlParameterTypes.FormatWithoutMarkers(request.Commands[index]) : "";
             command += step is null ? "" : DescribeLoop(step);
-            var effect = step is null ? null : PhraseFallback.GetEffect(step);
-            return new NotificationStep(number, step?.Label ?? step?.Name ?? "", command, hosts) { Effect = effect, IsNumbered = isNumbered };
+            return new NotificationStep(number, step?.Label ?? step?.Name ?? "", command, hosts) { Effect = step?.Effect, IsNumbered = isNumbered };
         });
         return new ApprovalNotificationDetails(FormatRequester(request), request.Origin?.Reason ?? "", request.ExpiresAt, [.. steps])
         {

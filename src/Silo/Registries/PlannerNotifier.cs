@@ -1,5 +1,4 @@
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Silo.Settings;
 using Microsoft.Extensions.Logging;
@@ -8,7 +7,7 @@ namespace Cavra.Actors.Silo.Registries;
 
 /// <summary>Makes the planners on other servers see a registry change before they plan the tenant's next run.</summary>
 internal sealed partial class PlannerNotifier(
-    IGrainFactory grains, IClusterFormat format, SiloSettings settings, TimeProvider time, ILogger<PlannerNotifier> log)
+    IGrainFactory grains, SiloSettings settings, TimeProvider time, ILogger<PlannerNotifier> log)
 {
     // Every server polls the registries this often, so a longer wait would gain nothing.
     private static readonly TimeSpan NotifyTimeout = TimeSpan.FromSeconds(5);
@@ -16,7 +15,7 @@ internal sealed partial class PlannerNotifier(
     /// <summary>Never fails, because the change is already stored.</summary>
     public async Task NotifyAsync(TenantId tenant)
     {
-        if (!settings.Cluster.IsShared || !format.Supports(FormatFeature.PlannerGrain)) return;
+        if (!settings.Cluster.IsShared) return;
         try
         {
             var notifying = grains.GetGrain<IPlanSource>(tenant.Value).ChangeRegistryStampAsync();

@@ -44,7 +44,7 @@ public sealed partial class OverdueScheduleMonitor : PeriodicService
             try
             {
                 await _grains.GetGrain<ISchedule>(ScheduleGrainKey.Create(stored.Tenant, stored.Schedule.Name))
-                    .CheckDueOnAnyReleaseAsync(stored.Tenant, stored.Schedule.Name).WaitAsync(cancellationToken);
+                    .CheckDueAsync().WaitAsync(cancellationToken);
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {

@@ -36,8 +36,7 @@ internal sealed partial class ScheduleReminderRepairService(
             foreach (var (tenant, name) in schedules)
             {
                 LogReminderMissing(tenant.Value, name);
-                await grains.GetGrain<ISchedule>(ScheduleGrainKey.Create(tenant, name)).CheckDueOnAnyReleaseAsync(tenant, name)
-                    .WaitAsync(cancellationToken);
+                await grains.GetGrain<ISchedule>(ScheduleGrainKey.Create(tenant, name)).CheckDueAsync().WaitAsync(cancellationToken);
             }
 
             return schedules.Count < BatchSize;

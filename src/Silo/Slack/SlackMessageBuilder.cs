@@ -113,7 +113,7 @@ internal sealed class SlackMessageBuilder(SlackApproverFinder approvers, IPerson
         {
             var hosts = step.Hosts.IsDefaultOrEmpty ? "" : $" on {string.Join(", ", step.Hosts)}";
             var subject = step.Label is null ? $"Step {step.StepNumber}" : "Command";
-            layout.AddText($"{subject}{hosts} ({PhraseFallback.GetEffect(step).ToSummary()}):");
+            layout.AddText($"{subject}{hosts} ({step.Effect!.ToSummary()}):");
             layout.AddCode(FormatCommand(item.Commands[item.StepNumbers.IndexOf(step.StepNumber)], item.RunbookId));
             if (item.State.IsOpen()) layout.AddText(string.Join('\n', ListTerms(step, item.RunbookId)));
         }

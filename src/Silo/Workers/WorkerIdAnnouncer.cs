@@ -62,8 +62,7 @@ internal sealed partial class WorkerIdAnnouncer(
         }
         catch (Exception e)
         {
-            // The silo may be down, run an earlier release, or not accept workers. None of these cases may prevent a worker from
-            // connecting.
+            // The silo may be down, or not accept workers. Neither may prevent a worker from connecting.
             LogAnnouncementFailed(silo.ToString(), e.Message);
         }
     }

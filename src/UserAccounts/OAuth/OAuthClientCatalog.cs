@@ -25,13 +25,10 @@ internal sealed class OAuthClientCatalog(IOpenIddictApplicationManager applicati
         return [cli, CreateAiAgentClient()];
     }
 
-    // All agents share this client. Its stored redirects are for servers of release 1.0.0, which lack AgentRedirectRules.
+    // All agents share this client. It stores no redirects, because AgentRedirectRules checks them.
     private OpenIddictApplicationDescriptor CreateAiAgentClient()
     {
-        string[] hosts = ["localhost", "127.0.0.1"];
-        string[] paths = ["/", "/callback", "/oauth/callback", "/mcp/oauth/callback"];
         var agent = CreateNativeClient(UserAccountOptions.AiAgentClientId);
-        agent.RedirectUris.UnionWith(hosts.SelectMany(host => paths.Select(path => new Uri($"http://{host}{path}"))));
         agent.AddResourcePermissions(options.McpUri.AbsoluteUri, options.ShortMcpUri.AbsoluteUri);
         return agent;
     }

@@ -4,15 +4,13 @@ using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Changes;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Streams;
 using Cavra.Actors.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.ApiHost.Tests.Changes;
 
-/// <summary>Tests how an API server selects and replaces its subscriptions.</summary>
+/// <summary>Tests how an API server opens and replaces its subscriptions.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class ChangeSubscriptionTests(ApiFixture fixture)
 {
@@ -22,19 +20,12 @@ public sealed class ChangeSubscriptionTests(ApiFixture fixture)
     private IEventSubscriber Subscriber => fixture.Host.Api.Services.GetRequiredService<IEventSubscriber>();
 
     [Fact]
-    public async Task Subscribe_FormatLevelRaised_SwitchesFromObserverToStream()
+    public async Task Subscribe_RunbookSaved_DeliversTheChange()
     {
-        var (tenant, format) = (fixture.CreateTenant(), new SettableClusterFormat { Level = FormatLevel.Sixth });
-        var cluster = fixture.Host.Api.Services.GetRequiredService<IClusterClient>();
+        var tenant = fixture.CreateTenant();
         var received = Channel.CreateUnbounded<ImmutableArray<Change>>();
-        var subscriptions = new ChangeSubscriptionManager(
-            Subscriber, cluster, format, (_, changes) => received.Writer.TryWrite(changes), NullLogger.Instance);
+        var subscriptions = new ChangeSubscriptionManager(Subscriber, (_, changes) => received.Writer.TryWrite(changes));
 
-        await subscriptions.SubscribeAsync(new TenantId(tenant.Name)).WaitAsync(WaitTimeout);
-        await cluster.GetGrain<IChangeFeed>(tenant.Name).PublishChangesAsync([new("host", "from-an-old-server", StartTime)]);
-        (await received.Reader.ReadAsync().AsTask().WaitAsync(WaitTimeout)).ShouldHaveSingleItem().Id.ShouldBe("from-an-old-server");
-
-        format.Level = FormatLevel.Seventh;
         await subscriptions.SubscribeAsync(new TenantId(tenant.Name)).WaitAsync(WaitTimeout);
         await tenant.SaveHarmlessRunbookAsync();
         (await received.Reader.ReadAsync().AsTask().WaitAsync(WaitTimeout)).ShouldContain(change => change.Id == "rb-harmless");

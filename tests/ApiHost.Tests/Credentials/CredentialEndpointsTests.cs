@@ -84,21 +84,6 @@ public class CredentialEndpointsTests(ApiFixture fixture)
         (await fixture.Host.QueryScalarAsync($"SELECT count(*)::text FROM sealed_values WHERE tenant_id = '{tenant.Name}'")).ShouldBe("0");
     }
 
-    /// <summary>A server of an earlier release in the same cluster supports only one environment per credential name.</summary>
-    [Fact]
-    public async Task Credential_ScopeChangedByOlderServer_IsListedOnceAndFullyDeleted()
-    {
-        var tenant = fixture.CreateTenant();
-        foreach (var scope in new[] { "dev", "staging" }) await PutCredentialAsync(tenant.Admin, $"cred-a?scope={scope}", $"planted-{scope}");
-
-        await fixture.Host.ExecuteSqlAsync($"UPDATE credentials SET scope = 'staging', version = version + 100000 WHERE tenant_id = '{tenant.Name}'");
-
-        await PutCredentialAsync(tenant.Admin, "cred-b?scope=dev", "planted-b");
-        (await ListCredentialScopesAsync(tenant)).ShouldBe(["staging", "dev"]);
-        (await tenant.Admin.DeleteAsync($"{BasePath}/cred-a?scope=staging")).Status.ShouldBe(200);
-        (await ListCredentialScopesAsync(tenant)).ShouldBe(["dev"]);
-    }
-
     [Fact]
     public async Task StartSession_CredentialWithCapability_RequiresItOfWorker()
     {

@@ -1,9 +1,7 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -22,25 +20,19 @@ public sealed class SessionFeedServiceTests(ApiFixture fixture)
     private IServiceProvider Services => fixture.Host.Api.Services;
 
     [Fact]
-    public async Task AcquireFeed_FormatLevelRaised_SwitchesFromObserverToInbox()
+    public async Task AcquireFeed_RunIsCancelled_SignalsThroughTheInbox()
     {
-        var format = new SettableClusterFormat { Level = FormatLevel.Sixth };
-        using var feeds = ActivatorUtilities.CreateInstance<SessionFeedService>(Services, format);
+        using var feeds = ActivatorUtilities.CreateInstance<SessionFeedService>(Services);
         var tenant = fixture.CreateTenant();
         await tenant.SaveHarmlessRunbookAsync();
-        await using var observed = await feeds.AcquireFeedAsync(await StartSessionAsync(tenant));
-        format.Level = FormatLevel.Seventh;
-        await using var streamed = await feeds.AcquireFeedAsync(await StartSessionAsync(tenant));
+        await using var lease = await feeds.AcquireFeedAsync(await StartSessionAsync(tenant));
+        var changed = lease.Feed.GetEventsAfter(long.MaxValue).Changed!;
 
-        foreach (var feed in (SessionFeed[])[observed.Feed, streamed.Feed])
-        {
-            var changed = feed.GetEventsAfter(long.MaxValue).Changed!;
-            (await tenant.Operator.PostAsync($"/api/v1/executions/{feed.Head.SessionId}/cancel", new { reason = "test" })).Status.ShouldBeLessThan(300);
-            await changed.WaitAsync(WaitTimeout);
-        }
+        var cancelled = await tenant.Operator.PostAsync($"/api/v1/executions/{lease.Feed.Head.SessionId}/cancel", new { reason = "test" });
 
-        (observed.Feed.ObserverReference is not null, observed.Feed.Follower is not null).ShouldBe((true, false));
-        (streamed.Feed.ObserverReference is not null, streamed.Feed.Follower is not null).ShouldBe((false, true));
+        cancelled.Status.ShouldBeLessThan(300);
+        await changed.WaitAsync(WaitTimeout);
+        lease.Feed.Follower.ShouldNotBeNull();
         await feeds.StopAsync(CancellationToken.None);
     }
 
@@ -65,28 +57,6 @@ public sealed class SessionFeedServiceTests(ApiFixture fixture)
         while (lease.Feed.GetEventsAfter(eventId - 1).Changed is { } changed) await changed.WaitAsync(WaitTimeout);
         lease.Feed.LastEventId.ShouldBeGreaterThanOrEqualTo(eventId);
         await feeds.StopAsync(CancellationToken.None);
-    }
-
-    // Without a response, the session would wait 30 seconds and the server would log an error just because a user closed a page.
-    [Fact]
-    public async Task OnEventsCommitted_AfterLastReaderLeft_StillCompletes()
-    {
-        using var feeds = ActivatorUtilities.CreateInstance<SessionFeedService>(Services, new SettableClusterFormat { Level = FormatLevel.Sixth });
-        var tenant = fixture.CreateTenant();
-        await tenant.SaveHarmlessRunbookAsync();
-        var follower = await AcquireAndReleaseFeedAsync(feeds, await StartSessionAsync(tenant));
-
-        // Orleans holds observers only weakly. Yield so that the collection runs on a stack with no reference to the reader.
-        await Task.Yield();
-        GC.Collect();
-
-        await follower.OnEventsCommittedAsync(new SessionNews(1, [])).WaitAsync(TimeSpan.FromSeconds(10));
-    }
-
-    private static async Task<ISessionFollower> AcquireAndReleaseFeedAsync(SessionFeedService feeds, SessionHead head)
-    {
-        await using var lease = await feeds.AcquireFeedAsync(head);
-        return lease.Feed.ObserverReference.ShouldNotBeNull();
     }
 
     private async Task<SessionHead> StartSessionAsync(TestTenant tenant, string runbook = "rb-harmless")

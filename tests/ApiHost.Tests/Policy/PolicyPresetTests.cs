@@ -4,7 +4,6 @@ using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Application.Policy;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Proposals;
@@ -162,44 +161,23 @@ public sealed class PolicyPresetTests(ApiFixture fixture)
         (await tenant.Auditor.PostAsync(PresetPath, Team)).ShouldBeProblem(403, "forbidden");
     }
 
-    [Fact]
-    public async Task ChooseOrAccept_DuringUpgrade_IsRefused()
-    {
-        var (tenant, services) = (fixture.CreateTenant(), fixture.Host.Api.Services);
-        var format = new SettableClusterFormat { Level = FormatLevel.Seventh };
-        var author = new ChangeAuthor(new Actor { Subject = "adam", Tenant = new(tenant.Name), Roles = ["admin"] }, null);
-        var id = (await tenant.Admin.PostAsync("/api/v1/policy/proposals", new { data = "preset: strict", reason = "r" }))["proposal_id"].GetString();
-        var proposal = await services.GetRequiredService<IProposalStore<PolicyProposal>>().FindAsync(author.Actor.Tenant, id!, default);
-
-        var chosen = await ActivatorUtilities.CreateInstance<PolicyPresetService>(services, format).ChoosePresetAsync(author, "team", null, default);
-        var accepted = await ActivatorUtilities.CreateInstance<PolicyProposalService>(services, format)
-            .DecideAsync(author, proposal!, ProposalState.Accepted, null, default);
-
-        (chosen.Refusal?.Code, accepted.Refusal?.Code).ShouldBe(("cluster_upgrading", "cluster_upgrading"));
-    }
-
     [Theory]
-    [InlineData("allow: [{programs: [sh]}]\nrules: []\ncritical_runbooks: [rb-db-*]", "`critical_runbooks`")]
-    [InlineData("allow: [{programs: [git], arguments: [[pull]]}]\nrules: []", "`arguments`")]
-    [InlineData("allow: [{programs: ['*'], reads: true}]\nrules: []", "`programs: [\"*\"]`")]
-    [InlineData("allow: [{programs: [sh]}]\nrules: [{id: a, effect: deny, reason: R., programs: [fdisk], except_reads: true}]", "`except_reads`")]
-    public async Task Accept_NewPolicyFieldDuringUpgrade_IsRefusedUntilItEnds(string sections, string field)
+    [InlineData("allow: [{programs: [sh]}]\nrules: []\ncritical_runbooks: [rb-db-*]")]
+    [InlineData("allow: [{programs: [git], arguments: [[pull]]}]\nrules: []")]
+    [InlineData("allow: [{programs: ['*'], reads: true}]\nrules: []")]
+    [InlineData("allow: [{programs: [sh]}]\nrules: [{id: a, effect: deny, reason: R., programs: [fdisk], except_reads: true}]")]
+    public async Task Accept_PolicyWithOptionalField_IsAccepted(string sections)
     {
         var (tenant, services) = (fixture.CreateTenant(), fixture.Host.Api.Services);
-        var format = new SettableClusterFormat { Level = FormatLevel.Seventh };
-        var service = ActivatorUtilities.CreateInstance<PolicyProposalService>(services, format);
+        var service = ActivatorUtilities.CreateInstance<PolicyProposalService>(services);
         var author = new ChangeAuthor(new Actor { Subject = "second-admin", Tenant = new(tenant.Name), Roles = ["admin"] }, null);
         var data = $"version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\n{sections}";
         var id = (await tenant.Admin.PostAsync("/api/v1/policy/proposals", new { data, reason = "r" }))["proposal_id"].GetString();
         var proposal = await services.GetRequiredService<IProposalStore<PolicyProposal>>().FindAsync(author.Actor.Tenant, id!, default);
 
-        var during = await service.DecideAsync(author, proposal!, ProposalState.Accepted, null, default);
-        format.Level = FormatLevel.Eighth;
-        var after = await service.DecideAsync(author, proposal!, ProposalState.Accepted, null, default);
+        var decided = await service.DecideAsync(author, proposal!, ProposalState.Accepted, null, default);
 
-        during.Refusal.ShouldNotBeNull().Code.ShouldBe("cluster_upgrading");
-        during.Refusal.Detail.ShouldContain(field);
-        after.Refusal.ShouldBeNull();
+        decided.Refusal.ShouldBeNull();
     }
 
     [Fact]

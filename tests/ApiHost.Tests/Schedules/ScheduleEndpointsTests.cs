@@ -47,18 +47,15 @@ public class ScheduleEndpointsTests(ApiFixture fixture)
     }
 
     [Fact]
-    public async Task CronDays_ScheduleFromEarlierRelease_IsKeptUntilSetExplicitly()
+    public async Task CronDays_StoredWithoutTheField_IsKeptUntilSetExplicitly()
     {
         var tenant = fixture.CreateTenant();
         await tenant.SaveHarmlessRunbookAsync();
         var cron = new Dictionary<string, object?> { ["cron"] = "0 3 1,15 * 5" };
         (await tenant.Operator.PutAsync($"{SchedulesPath}/nightly", BuildScheduleBody(cron)))["cron_days"].GetString().ShouldBe("either");
-        // Simulate a write by a server on the previous release, which does not know the `cron_days` field.
         await fixture.Host.ExecuteSqlAsync($"""
             UPDATE schedules SET schedule = (schedule::jsonb - 'cron_days')::json WHERE tenant_id = '{tenant.Name}'
             """);
-        (await tenant.Viewer.GetAsync($"{SchedulesPath}/nightly"))["cron_days"].GetString().ShouldBe("either", "the row says so too");
-        await fixture.Host.ExecuteSqlAsync($"UPDATE schedules SET either_day_of = NULL WHERE tenant_id = '{tenant.Name}'");
 
         var stored = await tenant.Viewer.GetAsync($"{SchedulesPath}/nightly");
         stored["cron_days"].GetString().ShouldBe("both");

@@ -50,10 +50,4 @@ public sealed class PhraseFallbackTests
         string?[] words = [cause.Kind, .. cause.Names, .. cause.Environments, cause.Suggestion, cause.Profile];
         string.Join(' ', words.OfType<string>()).ShouldBe(expected);
     }
-
-    [Theory]
-    [InlineData("public.a: 12 deleted", "delete", false)]
-    [InlineData("public.a: 12 inserted by others since", "insert", true)]
-    public void AddRowChange_StoredTitle_BecomesFields(string title, string action, bool isByOthers) =>
-        PhraseFallback.AddRowChange(new(title, [], [], false, false)).Change.ShouldBe(new("public.a", action, 12, isByOthers));
 }

@@ -12,12 +12,11 @@ public class SourceNotificationTests
         var source = new RunbookSource { Name = "ops", Url = "https://git.example/ops", Tenant = Demo };
         var commit = new RepositoryCommit(new string('a', 40), "ada", "Fix the runbook", T0);
         var rejected = SourceSyncUpdate.ForFailedSync(source, new("commit_invalid", "bad", T0) { Commit = commit })!;
-        SourceSyncUpdate Apply(RunbookSource from, bool canResolve) =>
-            SourceSyncUpdate.ForAppliedCommit(from, new() { Commit = commit }, new([], null), isRewritten: false, T0, canResolve);
+        SourceSyncUpdate Apply(RunbookSource from) =>
+            SourceSyncUpdate.ForAppliedCommit(from, new() { Commit = commit }, new([], null), isRewritten: false, T0);
 
-        Apply(source with { State = rejected.State }, canResolve: true).Notifications.ShouldHaveSingleItem().Resolves
+        Apply(source with { State = rejected.State }).Notifications.ShouldHaveSingleItem().Resolves
             .ShouldBe([rejected.Notifications.Single().EventType]);
-        Apply(source with { State = rejected.State }, canResolve: false).Notifications.ShouldBeEmpty();
-        Apply(source, canResolve: true).Notifications.ShouldBeEmpty();
+        Apply(source).Notifications.ShouldBeEmpty();
     }
 }

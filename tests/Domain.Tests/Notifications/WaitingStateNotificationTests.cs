@@ -142,17 +142,16 @@ public class WaitingStateNotificationTests
     }
 
     [Theory]
-    [InlineData(59, true, 0)]
-    [InlineData(60, true, 1)]
-    [InlineData(60, false, 0)]
-    public void Assignment_AfterWaitInQueue_ResolvesOnlyAWaitThatWasAnnounced(int seconds, bool canTrackWaits, int expected)
+    [InlineData(59, 0)]
+    [InlineData(60, 1)]
+    public void Assignment_AfterWaitInQueue_ResolvesOnlyAWaitThatWasAnnounced(int seconds, int expected)
     {
         var scenario = new SessionScenario(Steps(1));
         var queued = scenario.Current;
         scenario.Now += TimeSpan.FromSeconds(seconds);
         scenario.OfferWorker();
 
-        SessionNotificationBuilder.BuildOutboxRows(queued, scenario.Current, [scenario.Events[^1]], [], canTrackWaits)
+        SessionNotificationBuilder.BuildOutboxRows(queued, scenario.Current, [scenario.Events[^1]], [])
             .Count(row => row.EventType == NotificationEventTypes.IncidentResolved).ShouldBe(expected);
     }
 

@@ -8,7 +8,6 @@ using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
@@ -51,7 +50,6 @@ internal sealed class SessionScenario
     public WorkerChoice? Choice { get; set; }
 
     public string? WorkerRelease { get; set; }
-    public int SharedFormatLevel { get; set; } = FormatLevel.Tenth;
 
     /// <summary>The result of the target lock request, or null if none was made.</summary>
     public TargetReply? Targets { get; set; }
@@ -79,7 +77,6 @@ internal sealed class SessionScenario
     {
         Targets = Targets,
         WallClockTime = WallClockTime,
-        SharedFormatLevel = SharedFormatLevel,
         Inventory = Inventory,
         ChangeLookup = ChangeLookup,
         Grants = Grants,

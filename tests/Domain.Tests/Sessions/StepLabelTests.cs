@@ -1,5 +1,4 @@
 using Cavra.Actors.Domain.Sessions.Views;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
@@ -62,13 +61,12 @@ public sealed class StepLabelTests
     [InlineData(true, "still fails after the rollback", RunOutcome.Recovered)]
     [InlineData(null, "the check in step 2 still fails after the rollback", RunOutcome.StillFailing)]
     [InlineData(null, "the check in step 2 passes after the rollback", RunOutcome.Recovered)]
-    public void RepeatedCheck_OutcomeComesFromItsField_OrFromAnEarlierWorkersWords(bool? hasPassed, string detail, RunOutcome expected)
+    public void RepeatedCheck_OutcomeComesFromItsField_OrFromItsDetail(bool? hasPassed, string detail, RunOutcome expected)
     {
         var run = new CompiledRun([Edit, "{hosts: web-1, command: uptime, on_failure: rollback}"]);
         run.Scenario.CastVote(approved: true);
         var scenario = run.Succeed().Fail().Scenario;
 
-        scenario.SharedFormatLevel = FormatLevel.Eleventh;
         scenario.ReportFrame(scenario.CreateStepStarted());
         scenario.ReportFrame(scenario.CreateResult(StepOutcome.Succeeded, 0) with
         {

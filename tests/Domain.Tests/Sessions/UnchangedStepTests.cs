@@ -1,7 +1,5 @@
-using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Domain.Tests.Sessions.HostStepTestData;
@@ -60,18 +58,6 @@ public class UnchangedStepTests
 
         scenario.State.ShouldBe(SessionState.Rollback);
         SessionFrameFactory.CreateCommandFrame(scenario.Current, scenario.Current.Run!).Hosts.ShouldBe(["web-1"]);
-    }
-
-    [Fact]
-    public void MixedCluster_HostFailsUnchanged_StoresNothingNew()
-    {
-        var scenario = StartInProd(Plan(HostStep));
-        scenario.SharedFormatLevel = FormatLevel.Eighth;
-
-        FailUnchanged(scenario, "web-1");
-
-        scenario.State.ShouldBe(SessionState.Rollback);
-        scenario.GetLastEvent<StepHosts>().Hosts[0].IsUnchanged.ShouldBeFalse();
     }
 
     [Fact]

@@ -3,7 +3,6 @@ using Cavra.Actors.Domain.Dispatch;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Tests.Dispatch;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
@@ -236,7 +235,7 @@ public sealed class WorkerMoveTests
 
     private SessionScenario Play(SessionPlan plan, ImmutableArray<StepEstimate> estimates)
     {
-        var run = new SessionScenario(plan, create: false) { CanEstimate = true, SharedFormatLevel = FormatLevel.Eleventh };
+        var run = new SessionScenario(plan, create: false) { CanEstimate = true };
         run.ExecuteCommand(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = plan, Estimates = estimates });
         for (var turn = 0; turn < 50 && !run.Current.Ended; turn++)
         {

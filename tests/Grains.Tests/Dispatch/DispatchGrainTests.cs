@@ -77,7 +77,8 @@ public class DispatchGrainTests
         await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(1));
         (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(2))).Worker.ShouldBeNull();
 
-        await host.GetWorker("w1").MarkWaitingAsync(AssignmentId.ForSession(new(1), 1), true);
+        await host.GetWorker("w1")
+            .UpdateAssignmentAsync(new(new(1), AssignmentId.ForSession(new(1), 1), IsRunning: false, AwaitsPeople: true, [], HasFiles: true));
 
         (await host.Sessions.WaitForNextCallAsync()).ShouldBe("2 nudge");
         (await host.GetDispatcher().RequestWorkerAsync(CreateDispatchRequest(2))).Worker!.Value.Value.ShouldBe("w1");

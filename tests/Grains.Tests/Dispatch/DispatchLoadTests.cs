@@ -46,9 +46,8 @@ public class DispatchLoadTests
         var worker = host.GetWorker("w1");
         for (var frame = 1; frame <= FramesPerSession; frame++)
         {
-            await worker.MarkRunningAsync(assignment, frame % 2 == 0);
-            (await worker.DeliverFrameAsync(new StepStartedFrame { SessionId = new(session), AssignmentId = assignment, StepNumber = frame }))
-                .ShouldBeTrue();
+            var started = new StepStartedFrame { SessionId = new(session), AssignmentId = assignment, StepNumber = frame };
+            (await worker.DeliverFrameAsync(started, isRunning: frame % 2 == 0)).ShouldBeTrue();
         }
 
         await worker.ReleaseSlotAsync(assignment);

@@ -5,8 +5,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Grains.Hosting;
 
 /// <summary>
-/// Reminders store grain type names, and servers of different releases exchange interface names, so neither may change when a C# type is
-/// renamed.
+/// Reminders store grain type names, and a worker that stays up during an upgrade sends interface names, so neither may change when a
+/// C# type is renamed.
 /// </summary>
 public class OrleansNameTests
 {
@@ -21,7 +21,7 @@ public class OrleansNameTests
     {
         string[] released =
         [
-            "agentworker", "approvaltask", "auditdelivery", "auditworker", "breakglass", "changefeed", "dispatch", "drillschedule", "executionsession",
+            "agentworker", "approvaltask", "auditdelivery", "auditworker", "breakglass", "dispatch", "drillschedule", "executionsession",
             "featureflags", "handoff", "hookreceiver", "recovery", "runbookcatalog", "schedule", "source", "targetlocks", "workerdirectory",
         ];
 

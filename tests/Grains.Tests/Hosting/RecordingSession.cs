@@ -51,9 +51,15 @@ internal sealed class RecordingSessionGrain(SessionCallRecorder calls) : Grain, 
         return Task.CompletedTask;
     }
 
-    public Task OnWorkerConnectionChangedAsync(WorkerId worker, AssignmentId assignment, bool lost)
+    public Task OnWorkerLostAsync(WorkerId worker, AssignmentId assignment, bool isSilent)
     {
-        calls.RecordCall($"{this.GetPrimaryKeyLong()} {(lost ? "lost" : "back")} {assignment}");
+        calls.RecordCall($"{this.GetPrimaryKeyLong()} lost {assignment}");
+        return Task.CompletedTask;
+    }
+
+    public Task OnWorkerReconnectedAsync(WorkerId worker, AssignmentId assignment, string? release)
+    {
+        calls.RecordCall($"{this.GetPrimaryKeyLong()} back {assignment}");
         return Task.CompletedTask;
     }
 
@@ -85,10 +91,6 @@ internal sealed class RecordingSessionGrain(SessionCallRecorder calls) : Grain, 
     public Task<SessionView?> GetViewAsync() => Task.FromResult<SessionView?>(null);
 
     public Task<SessionView?> WaitForCompletionAsync(TimeSpan timeout) => GetViewAsync();
-
-    public Task SubscribeAsync(ISessionFollower follower) => Task.CompletedTask;
-
-    public Task UnsubscribeAsync(ISessionFollower follower) => Task.CompletedTask;
 
     public Task<WhyView?> ExplainWaitAsync() => throw new NotSupportedException();
 }

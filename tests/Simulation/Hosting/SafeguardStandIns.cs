@@ -5,7 +5,6 @@ using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Grains.Sessions;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -20,7 +19,6 @@ internal static class SafeguardStandIns
     public static IServiceCollection AddSafeguardStandIns(this IServiceCollection services) => services
         .AddSingleton<IStepCheckSource>(new NoStepChecks())
         .AddSingleton<IGrantStore>(new NoGrants())
-        .AddSingleton<IClusterFormat>(new NewestFormat())
         .AddSingleton<IWorkerKeyStore>(new NoRetiredKeys())
         .AddSingleton<IExternalPolicyEngine>(new NoExternalPolicyEngine())
         .AddSingleton<IChangeRecordReader>(new NoChangeRecords())
@@ -55,14 +53,6 @@ internal static class SafeguardStandIns
             Task.FromResult(new ChangeRecordLookupResult(null, "no connector is configured"));
 
         public Task<ChangeRecordLookupResult> FindFreshAsync(string ticket) => FindByTicketAsync(ticket);
-    }
-
-    private sealed class NewestFormat : IClusterFormat
-    {
-        public int Level => FormatLevel.Newest;
-
-        public Task<ImmutableArray<FormatMember>> GetMembersAsync(CancellationToken cancellationToken) =>
-            Task.FromResult(ImmutableArray<FormatMember>.Empty);
     }
 
     private sealed class NoRetiredKeys : IWorkerKeyStore

@@ -56,18 +56,16 @@ public sealed class HostHistoryTests(StorageFixture fixture) : IClassFixture<Sto
         (await ListHostStepsAsync("db-2", onlyFailed: true)).Items.ShouldBeEmpty();
     }
 
-    [Theory]
-    [InlineData("new-1", true, "in any words")]
-    [InlineData("old-1", false, "its rollback failed: exit code 1")]
-    public async Task ListSteps_OnlyFailed_IncludesFailedRollbackOfAnyRelease(string host, bool hasField, string detail)
+    [Fact]
+    public async Task ListSteps_OnlyFailed_IncludesFailedRollback()
     {
         var created = CreateFirstCommit(NextSessionId());
         await fixture.Storage.Journal.AppendCommitAsync(created);
-        var progress = new HostProgress { Host = host, State = StepState.Succeeded, RollbackFailed = hasField, Detail = detail };
+        var progress = new HostProgress { Host = "new-1", State = StepState.Succeeded, RollbackFailed = true, Detail = "in any words" };
 
         await fixture.Storage.Journal.AppendCommitAsync(CreateNextCommit(created) with { Hosts = [new(1, 1, Noon, progress)] });
 
-        (await ListHostStepsAsync(host, onlyFailed: true)).Items.ShouldHaveSingleItem().RollbackFailed.ShouldBeTrue();
+        (await ListHostStepsAsync("new-1", onlyFailed: true)).Items.ShouldHaveSingleItem().RollbackFailed.ShouldBeTrue();
     }
 
     [Fact]

@@ -3,7 +3,6 @@ using Cavra.Actors.Storage.Schema;
 using Cavra.Actors.Testing.Documents;
 using Cavra.Actors.Testing.Postgres;
 using Microsoft.Extensions.Logging.Abstractions;
-using Npgsql;
 using static Cavra.Actors.Storage.Tests.Journal.SampleCommitFactory;
 
 namespace Cavra.Actors.Storage.Tests.Schema;
@@ -81,33 +80,6 @@ public sealed class PackedEventRowUpgradeTests
 
         (await storage.ChainVerifier.FindChainBreakAsync(new(2))).ShouldNotBeNull();
         (await database.ReadFirstColumnAsync(PackedSessionsSql)).ShouldBe(["2"]);
-    }
-
-    [Fact]
-    public async Task Insert_PackedRowAndHeadFromFormat6Server_AreConverted()
-    {
-        await using var database = await TestDatabase.CreateAsync();
-        await using var storage = await OpenStorageAsync(database);
-        var create = CreateFirstCommit(NextSessionId());
-        var next = CreateNextCommit(create, 2);
-        await storage.Journal.AppendCommitAsync(create);
-        var (first, second) = (next.Events[0], next.Events[1]);
-        var follower = $"{second.EventType}\t1\tsystem\tw1\t{Convert.ToBase64String(second.Hash.AsSpan())}\t{second.Payload}";
-        await using var writer = NpgsqlDataSource.Create(database.GetConnectionString("cavra_writer") + ";Pooling=false");
-        await using var command = writer.CreateCommand($"""
-            WITH won AS (UPDATE execution_sessions SET last_event_seq = 0, head_hash = '' RETURNING session_id, tenant_id), head AS (
-                INSERT INTO session_heads SELECT session_id, tenant_id, 4, '\x{Convert.ToHexString(second.Hash.AsSpan())}', 1, now() FROM won)
-            INSERT INTO execution_events (session_id, event_id, tenant_id, step_number, event_type, payload, actor, worker_id, trace_id, created_at, hash, followers)
-            SELECT session_id, 3, tenant_id, 1, '{first.EventType}', '{first.Payload}', 'system', 'w1', '{first.TraceId}', '{first.CreatedAt:O}',
-                '\x{Convert.ToHexString(first.Hash.AsSpan())}', '{follower}' FROM won
-            """);
-
-        await command.ExecuteNonQueryAsync();
-
-        (await database.ReadFirstColumnAsync("SELECT count(*) || ' ' || count(followers) FROM execution_events")).ShouldBe(["4 0"]);
-        (await database.ReadFirstColumnAsync("SELECT last_event_seq || ' ' || has_head FROM session_positions")).ShouldBe(["4 false"]);
-        (await storage.Journal.AppendCommitAsync(CreateNextCommit(next))).Outcome.ShouldBe(AppendOutcome.Committed);
-        (await storage.ChainVerifier.FindChainBreakAsync(create.Session)).ShouldBeNull();
     }
 
     private static async Task AssertStepEventsCompleteAsync(PostgresStorage storage, IReadOnlyList<StoredEvent> all)

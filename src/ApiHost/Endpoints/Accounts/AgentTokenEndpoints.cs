@@ -6,7 +6,6 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 
@@ -14,7 +13,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
 /// <summary>Lets a person give an AI agent a token that acts for them. It expires soon after they stop renewing it.</summary>
 internal sealed class AgentTokenEndpoints(
-    IAgentTokenStore store, AccountTokenValidator accounts, IClusterFormat format, IAuditLog auditLog, WallClock clock, TimeProvider time)
+    IAgentTokenStore store, AccountTokenValidator accounts, IAuditLog auditLog, WallClock clock, TimeProvider time)
 {
     private const int MaxNameLength = 64;
 
@@ -33,7 +32,7 @@ internal sealed class AgentTokenEndpoints(
             Status = 201,
             Body = new("AgentTokenRequest", static body => ReadAgent(body)),
             BodyExample = """{"agent":"claude"}""",
-            ErrorCodes = [ApiError.ClusterUpgrading, ApiError.AgentsStopped],
+            ErrorCodes = [ApiError.AgentsStopped],
         });
         group.MapTypedPost("/{id}/renew", RenewAsync, new RouteDoc("Make your AI agent's token last for five minutes from now"));
         group.MapTypedDelete("/{id}", RevokeAsync, new RouteDoc("Revoke your AI agent's token"));
@@ -50,8 +49,6 @@ internal sealed class AgentTokenEndpoints(
         if (body is null) return ApiResult<AgentTokenAnswer>.ProblemWritten;
         var agent = ReadAgent(body);
         if (!await body.ValidateOrWriteProblemAsync(context)) return ApiResult<AgentTokenAnswer>.ProblemWritten;
-        if (!format.Supports(FormatFeature.AgentTokens))
-            return Refusal.Create(ApiError.ClusterUpgrading, "Tokens for AI agents are available when all servers have been upgraded.");
         var person = AuthenticatedCaller.FromContext(context).Actor;
         if (accounts.GetAiAgentStopError(person) is { } stopped)
             return Refusal.Create(stopped.Code, stopped.Problem);

@@ -65,7 +65,7 @@ internal sealed class ServiceAccountEndpoints(
                     Body = new(
                         "AccountRequest", body => AccountRequestParser.ReadAccount("", body, Actor.ForSystem(new("")), clock.Time.GetUtcNow())),
                     BodyExample = """{"kind":"agent","owner":"olga","runbooks":["rb-disk-*"],"environments":["dev"],"starts_per_day":20}""",
-                    ErrorCodes = [ApiError.VersionConflict, ApiError.AccountsFull, ApiError.ClusterUpgrading],
+                    ErrorCodes = [ApiError.VersionConflict, ApiError.AccountsFull],
                 }
             )
             .RequireAuthorization(AccessPolicies.Admin);

@@ -20,7 +20,6 @@ using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Targets;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 
@@ -71,7 +70,7 @@ internal sealed class ApprovalEndpoints(
             var filter = new ApprovalFilter(state, sessionId, withSteps) { VisibleScopes = visible, IncludesPrivateOutput = true };
             var page = await reader.ListInboxAsync(actor.Tenant, filter, limit, cursor, context.RequestAborted);
             var permissions = await access.LoadAsync(actor.Tenant, page.Items.Select(i => i.SessionId), context.RequestAborted);
-            var items = await Task.WhenAll(page.Items.Select(i => BuildCallerViewAsync(AddMissingEffects(i), actor, permissions)));
+            var items = await Task.WhenAll(page.Items.Select(i => BuildCallerViewAsync(i, actor, permissions)));
             return page with
             {
                 Items =
@@ -105,9 +104,6 @@ internal sealed class ApprovalEndpoints(
             }),
         ],
     };
-
-    private static ApprovalItem AddMissingEffects(ApprovalItem item) =>
-        item with { Steps = [.. item.Steps.Select(step => step with { Effect = PhraseFallback.GetEffect(step) })] };
 
     /// <summary>Collapses repeated steps. A redacted item has no steps, so its step numbers are taken from the stored item.</summary>
     private static ApprovalItem ToBrief(ApprovalItem item, ApprovalItem stored)

@@ -36,7 +36,7 @@ internal sealed class GrantRequestEndpoints(GrantRequestService requests, Create
             [
                 ApiError.GrantUnbounded, ApiError.GrantNotOffered, ApiError.NotFound, ApiError.RunbookNotFound, ApiError.InputsInvalid,
                 ApiError.HostsInvalid, ApiError.PolicyDenied, ApiError.QuorumUnsatisfiable, ApiError.TicketBusy, ApiError.PersonRequired,
-                ApiError.ClusterUpgrading, ApiError.VersionConflict, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
+                ApiError.VersionConflict, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
             ],
             SupportsIdempotencyKey = true,
         }).RequireAuthorization(AccessPolicies.Operator);

@@ -18,7 +18,7 @@ internal sealed class EmergencyLoginEndpoints(RootKey rootKey, EmergencyLoginIss
         {
             Body = new("EmergencyLoginRequest", static body => ReadOrder(body)),
             BodyExample = """{"person":"olga","reason":"the identity provider is down"}""",
-            ErrorCodes = [ApiError.Unauthorized, ApiError.Forbidden, ApiError.NotFound, ApiError.ClusterUpgrading],
+            ErrorCodes = [ApiError.Unauthorized, ApiError.Forbidden, ApiError.NotFound],
         }).AllowAnonymous();
 
     private async Task<ApiResult<EmergencyLoginAnswer>> IssueAsync(HttpContext context)

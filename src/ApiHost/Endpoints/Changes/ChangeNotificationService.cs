@@ -1,6 +1,5 @@
 using Cavra.Actors.Changes;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Streams;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Changes;
@@ -27,11 +26,10 @@ internal sealed partial class ChangeNotificationService : BackgroundService
     private readonly ILogger _logger;
 
     public ChangeNotificationService(
-        IEventSubscriber subscriber, IClusterClient cluster, IClusterFormat format, IChangeReader changeReader, TimeProvider time,
-        ILogger<ChangeNotificationService> logger)
+        IEventSubscriber subscriber, IChangeReader changeReader, TimeProvider time, ILogger<ChangeNotificationService> logger)
     {
         (_changeReader, _time, _logger) = (changeReader, time, logger);
-        _subscriptions = new(subscriber, cluster, format, DeliverChanges, logger);
+        _subscriptions = new(subscriber, DeliverChanges);
     }
 
     /// <summary>Subscribes to a tenant's changes. Dispose the returned lease to unsubscribe.</summary>
@@ -74,9 +72,6 @@ internal sealed partial class ChangeNotificationService : BackgroundService
         {
             KeyValuePair<TenantId, TenantChangeBroadcaster>[] tenants;
             lock (_lock) tenants = [.. _tenants];
-            if (tenants.Length == 0) continue;
-            // Not awaited: an unresponsive silo must not block reconciliation with the database.
-            foreach (var tenant in tenants.Select(t => t.Key).Append(SharedTenant)) _ = _subscriptions.SubscribeAsync(tenant);
             foreach (var (tenant, readers) in tenants) await ReconcileWithDatabaseAsync(tenant, readers, stoppingToken);
         }
     }

@@ -26,7 +26,7 @@ internal sealed class CloudEndpoints(
     {
         BodyExample = """{"environment":"dev","provider":"aws","write_role":"arn:aws:iam::111122223333:role/cavra-write"}""",
         PutErrorCodes =
-            [ApiError.VersionConflict, ApiError.CloudsFull, ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.ClusterUpgrading],
+            [ApiError.VersionConflict, ApiError.CloudsFull, ApiError.UnknownCredential, ApiError.CredentialScope],
         DeleteRemark = "Only the inventory entry is deleted, not the account or its credentials",
     };
 

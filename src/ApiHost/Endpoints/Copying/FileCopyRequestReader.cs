@@ -1,10 +1,8 @@
 using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
@@ -62,24 +60,11 @@ internal static class FileCopyRequestReader
             body.Fail("then", "must not describe different files with the same upload ID");
     }
 
-    /// <summary>Refuses a transfer that the servers, the workers or the caller cannot perform.</summary>
-    public static Refusal? CheckCaller(AdHocCommand command, Actor actor, IClusterFormat format)
-    {
-        var copies = command.GetAllCommands().Select(item => item.Copy).OfType<FileCopy>().ToList();
-        if (copies.Exists(copy => !format.Supports(GetFeature(copy))))
-            return FileCopyService.UpgradeRefusal;
-
-        return copies.Exists(copy => copy.IsOutput) && actor.Source != SessionSource.Person
+    /// <summary>Refuses a transfer that the caller may not perform.</summary>
+    public static Refusal? CheckCaller(AdHocCommand command, Actor actor) =>
+        command.GetAllCommands().Any(item => item.Copy is { IsOutput: true }) && actor.Source != SessionSource.Person
             ? Refusal.Create(ApiError.Forbidden, "Only a person can save the values of a Secret.")
             : null;
-    }
-
-    private static int GetFeature(FileCopy copy) => copy switch
-    {
-        { Export: not null } => FormatFeature.SqlExports,
-        { NeedsCluster: true } => FormatFeature.ClusterTransfers,
-        _ => FormatFeature.FileCopies,
-    };
 
     /// <summary>Replaces the last statement with its query, so that policy and the checks apply as to any read.</summary>
     private static (AdHocCommand Command, FileCopy Copy) ReadExport(JsonBody body, AdHocCommand command, FileCopy copy)

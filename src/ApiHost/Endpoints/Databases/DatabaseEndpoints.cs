@@ -32,7 +32,6 @@ internal sealed class DatabaseEndpoints(
         PutErrorCodes =
         [
             ApiError.VersionConflict, ApiError.DatabasesFull, ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.JumpHostInvalid,
-            ApiError.ClusterUpgrading,
         ],
         DeleteRemark = "Only the inventory entry is deleted, not its data or credentials",
     };

@@ -19,7 +19,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Diagnostics;
 
 /// <summary>The checks for <c>cavra doctor</c>. Callers see their own workers; only the admin tenant's admins see the server.</summary>
 internal sealed class DiagnosticEndpoints(
-    IGrainFactory grains, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, PolicyDataProvider policy, IClusterFormat format,
+    IGrainFactory grains, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, PolicyDataProvider policy,
     IRestoreHold restore, IServiceProvider services)
 {
     private readonly ServerDiagnostics _server = ActivatorUtilities.CreateInstance<ServerDiagnostics>(services);
@@ -71,7 +71,7 @@ internal sealed class DiagnosticEndpoints(
 
     private async Task<IEnumerable<DiagnosticCheck>> CheckSlackAsync(TenantId tenant)
     {
-        if (!format.Supports(FormatFeature.SlackDiagnostics) || services.GetService<TrialMode>() is not null)
+        if (services.GetService<TrialMode>() is not null)
             return [];
         try
         {

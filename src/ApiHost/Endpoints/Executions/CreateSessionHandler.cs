@@ -79,7 +79,6 @@ internal sealed class CreateSessionHandler(
         if (result.View is { } view)
         {
             context.Response.Headers.Location = $"/api/v1/executions/{view.SessionId}";
-            if (startRequest.WantsBriefReply) view = await snapshots.EnsureBriefAsync(view, context.RequestAborted);
             if (PreferWaitHeader.ReadAndAcknowledgeWait(context) is { } wait) view = await WaitForSessionEndAsync(view, wait);
             return view;
         }

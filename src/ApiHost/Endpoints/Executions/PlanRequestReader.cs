@@ -37,7 +37,7 @@ internal static class PlanRequestReader
             EnvironmentProfile = profile ?? default,
             DerivesProfile = profile is null,
             Environment = ReadEnvironment(body, profile),
-            // Inference is opt-in, because the previous release's CLI selects a profile by whether a preview without one is refused.
+            // Inference is opt-in, because a client may rely on the refusal of a request that names no environment.
             InferAmong = infersEnvironment == true ? AllEnvironments : default,
             ValidationMode = ReadValidationMode(body),
             ApproveOnce = body.Flag("approve_once",

@@ -7,7 +7,6 @@ using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Policy.Plans;
@@ -21,7 +20,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>Handles <c>POST /api/v1/executions/preview</c>. Returns the plan for review without creating a session.</summary>
 internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionReader targetActions, ServiceAccountAuthorizer accountLimits,
-    VaultPreflightChecker vaultPreflight, WorkerAcceptanceChecker workerAcceptance, IClusterFormat format, TimeProvider time,
+    VaultPreflightChecker vaultPreflight, WorkerAcceptanceChecker workerAcceptance, TimeProvider time,
     IInputFileStore files, GrantOfferBuilder grants)
 {
     /// <summary>
@@ -58,7 +57,7 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
     public async Task<ApiResult<PreviewSheet>> BuildPreviewAsync(HttpContext context, PlanRequest request, bool requireReadOnly)
     {
         var actor = request.Actor;
-        var reply = await grains.PlanSessionAsync(accountLimits.LimitInference(request), format, context.RequestAborted);
+        var reply = await grains.PlanSessionAsync(accountLimits.LimitInference(request), context.RequestAborted);
         if (reply.Plan is not null) request = request.WithTicketFor(reply.Plan.Environment);
         if (accountLimits.CheckScope(request, reply.Plan) is { } refusal) return refusal;
 

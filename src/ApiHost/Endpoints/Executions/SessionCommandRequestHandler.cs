@@ -8,7 +8,6 @@ using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -20,8 +19,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 /// </summary>
 internal sealed class SessionCommandRequestHandler(
     IGrainFactory grains, RequestSessionResolver sessionResolver, IdempotentRequestExecutor idempotentRequests,
-    ServiceAccountAuthorizer accountLimits, VoteAuthorizer voteAuthorizer, DeniedRequestAuditor audit, SessionSnapshotReader snapshots,
-    IClusterFormat format, RunAuthorizer access, ConfirmationLinkService confirmations)
+    ServiceAccountAuthorizer accountLimits, VoteAuthorizer voteAuthorizer, DeniedRequestAuditor audit,
+    RunAuthorizer access, ConfirmationLinkService confirmations)
 {
     private const int MaxReasonLength = 2000;
     private const int MaxNameLength = 200;
@@ -139,7 +138,6 @@ internal sealed class SessionCommandRequestHandler(
             RequestTrace.LinkToSessionTrace(reply.Traceparent);
             if (reply.Refusal is null && !reply.Replayed && reply.View is { } view)
             {
-                if (command.WantsBriefReply) view = await snapshots.EnsureBriefAsync(view, context.RequestAborted);
                 result = await sessionResolver.AddOutputTailsAsync(context, view);
                 return true;
             }
@@ -168,13 +166,6 @@ internal sealed class SessionCommandRequestHandler(
     /// <summary>Adds the locks on offer if the caller may cancel all of their runs. Returns null after writing an error response.</summary>
     private async Task<TakeOverLocks?> AuthorizeOrWriteProblemAsync(HttpContext context, TakeOverLocks takeover, SessionView session)
     {
-        if (!format.Supports(FormatFeature.LockTakeovers))
-        {
-            await ProblemResponseWriter.WriteAsync(context, Refusal.Create(
-                ApiError.ClusterUpgrading, "Locks cannot be taken over until all servers and workers are upgraded. Cancel the paused run instead."));
-            return null;
-        }
-
         var why = await grains.GetGrain<IExecutionSession>(session.SessionId.Value).ExplainWaitAsync();
         if (why is not { TakeoverOffers.IsDefault: false }) return takeover;
         foreach (var offer in why.TakeoverOffers)

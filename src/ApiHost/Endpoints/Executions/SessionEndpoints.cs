@@ -162,7 +162,7 @@ internal sealed class SessionEndpoints(
         MapCommand(group, "takeover", SessionCommandRequestHandler.ReadTakeoverCommand,
             CreateRouteDocWithReason("Let a waiting run take over the locks of paused runs") with
             {
-                ErrorCodes = [ApiError.NothingToTakeOver, ApiError.EndNotConfirmed, ApiError.AlreadyEnded, ApiError.ClusterUpgrading],
+                ErrorCodes = [ApiError.NothingToTakeOver, ApiError.EndNotConfirmed, ApiError.AlreadyEnded],
             })
             .RequireAuthorization(AccessPolicies.Operator);
     }

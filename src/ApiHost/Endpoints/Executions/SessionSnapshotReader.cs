@@ -1,5 +1,4 @@
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
@@ -7,13 +6,10 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
 /// Reads the brief form and the pages of a session. The current state comes from the session's grain. A past state is replayed from the
-/// stored events, and so is the current state while the cluster may still contain silos that lack <see cref="ISessionViewer"/>. Each read
-/// returns null if the tenant has no such session or the session has no such event.
+/// stored events. Each read returns null if the tenant has no such session or the session has no such event.
 /// </summary>
-internal sealed class SessionSnapshotReader(IGrainFactory grains, ISessionReader reader, IClusterFormat format)
+internal sealed class SessionSnapshotReader(IGrainFactory grains, ISessionReader reader)
 {
-    private bool CanUseViewer => format.Supports(FormatFeature.SessionViewer);
-
     public Task<SessionView?> GetBriefViewAsync(SessionPosition position, CancellationToken cancellationToken) =>
         ReadAsync(position, viewer => viewer.GetBriefViewAsync(position.Tenant), snapshot => snapshot.BuildBriefView(), cancellationToken);
 
@@ -28,22 +24,15 @@ internal sealed class SessionSnapshotReader(IGrainFactory grains, ISessionReader
             position, viewer => viewer.ListStepHostsAsync(position.Tenant, step, query), snapshot => snapshot.ListStepHosts(step, query),
             cancellationToken);
 
-    /// <summary>Returns the brief form of a view. A silo of the previous release replies to a command with the full form.</summary>
-    public async ValueTask<SessionView> EnsureBriefAsync(SessionView view, CancellationToken cancellationToken) => view.Summary is not null
-        ? view
-        : await GetBriefViewAsync(new(view.TenantId, view.SessionId, view.LastEventSeq), cancellationToken) ?? view;
-
     /// <summary>Waits until the session ends or the timeout elapses.</summary>
-    public Task WaitForEndAsync(SessionId session, TimeSpan timeout) => CanUseViewer
-        ? grains.GetGrain<ISessionViewer>(session.Value).WaitForEndAsync(timeout)
-        : grains.GetGrain<IExecutionSession>(session.Value).WaitForCompletionAsync(timeout);
+    public Task WaitForEndAsync(SessionId session, TimeSpan timeout) => grains.GetGrain<ISessionViewer>(session.Value).WaitForEndAsync(timeout);
 
     private async Task<T?> ReadAsync<T>(
         SessionPosition position, Func<ISessionViewer, Task<T?>> readCurrent, Func<ISessionSnapshot, T> readReplayed,
         CancellationToken cancellationToken)
         where T : class
     {
-        if (position.EventId is null && CanUseViewer) return await readCurrent(grains.GetGrain<ISessionViewer>(position.Session.Value));
+        if (position.EventId is null) return await readCurrent(grains.GetGrain<ISessionViewer>(position.Session.Value));
         var snapshot = await reader.LoadSnapshotAsync(position.Tenant, position.Session, position.EventId, cancellationToken);
         return snapshot is null ? null : readReplayed(snapshot);
     }

@@ -61,14 +61,14 @@ internal sealed class UndoEndpoints(
             Status = 201,
             Body = new("JobUndoRequest", static body => ReadJobRequest(body)),
             BodyExample = """{"ticket_id":"INC-1234"}""",
-            ErrorCodes = [.. ErrorCodes, ApiError.NotFound, ApiError.ClusterUpgrading],
+            ErrorCodes = [.. ErrorCodes, ApiError.NotFound],
             SupportsIdempotencyKey = true,
         }).RequireAuthorization(AccessPolicies.Operator);
         group.MapTypedPost("/undo/preview", PreviewJobUndoAsync, new RouteDoc("List what an undo would cover, and what can be selected too")
         {
             Body = new("UndoPreviewRequest", static body => ReadJob(body)),
             BodyExample = """{"ticket_id":"INC-1234"}""",
-            ErrorCodes = [ApiError.TicketBusy, ApiError.NotFound, ApiError.ClusterUpgrading],
+            ErrorCodes = [ApiError.TicketBusy, ApiError.NotFound],
         }).RequireAuthorization(AccessPolicies.Operator);
     }
 

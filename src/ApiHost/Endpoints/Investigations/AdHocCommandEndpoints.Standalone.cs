@@ -38,7 +38,7 @@ internal sealed partial class AdHocCommandEndpoints
             BodyExample = ExampleBody,
             ErrorCodes =
             [
-                ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand, ApiError.ClusterUpgrading, ApiError.HostsInvalid,
+                ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand, ApiError.HostsInvalid,
                 ApiError.EnvironmentProfileNotDerivable, ApiError.DatabaseForbidden, ApiError.DatabaseInvalid, ApiError.TargetInvalid,
             ],
         }).RequireAuthorization(AccessPolicies.Operator);

@@ -8,13 +8,11 @@ using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Copying;
-using Cavra.Actors.Application.Databases;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
@@ -32,7 +30,7 @@ internal sealed partial class AdHocCommandEndpoints(
     CreateSessionHandler createEndpoints, PreviewSessionHandler previewEndpoints, InvestigationRouteResolver investigations,
     RequestSessionResolver sessions, NewSessionStreamer streamer,
     InvestigationService service, NotebookService notebooks, IInvestigationStore store, RedactionRules redaction,
-    IClusterFormat format, FileCopyService copies, CommandTargetLocator targets, ShellLineReader shells, CommandFolderLoader folders)
+    FileCopyService copies, CommandTargetLocator targets, ShellLineReader shells, CommandFolderLoader folders)
 {
     private const string ExampleBody = """{"command":"df -h /data","hosts":["role=web"]}""";
     private const int MaxHosts = 100;
@@ -47,7 +45,7 @@ internal sealed partial class AdHocCommandEndpoints(
         ApiError.InvestigationClosed, ApiError.NotPaused, ApiError.ChangesHeldTargets, ApiError.RunbookNotFound, ApiError.InputsInvalid,
         ApiError.QuorumUnsatisfiable, ApiError.PolicyDenied, ApiError.NotReadOnly,
         ApiError.RollbackRequired, ApiError.HostsInvalid, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
-        ApiError.SecretInCommand, ApiError.CommandsRunning, ApiError.ClusterUpgrading, ApiError.TicketRequired,
+        ApiError.SecretInCommand, ApiError.CommandsRunning, ApiError.TicketRequired,
         ApiError.DatabaseInvalid, ApiError.DatabaseForbidden, ApiError.NoSuchFile, ApiError.NeedsTerminal, ApiError.StateNotKept,
         ApiError.TargetInvalid, ApiError.LocalPath,
     ];
@@ -103,7 +101,7 @@ internal sealed partial class AdHocCommandEndpoints(
             ErrorCodes =
             [
                 ApiError.InvestigationClosed, ApiError.NotPaused, ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand,
-                ApiError.CommandsRunning, ApiError.ClusterUpgrading,
+                ApiError.CommandsRunning,
             ],
         }).RequireAuthorization(AccessPolicies.Operator);
     }
@@ -248,21 +246,12 @@ internal sealed partial class AdHocCommandEndpoints(
     private async ValueTask<bool> RejectIfUnsafeAsync(HttpContext context, CommandRequestBody request, bool isPreview = false)
     {
         if (request.Command is not { } command) return false;
-        var refusal = !format.Supports(FormatFeature.Databases) && command.GetAllCommands().Any(c => c.Database is not null)
-            ? DatabaseEditor.UpgradeRefusal
-            : CommandSecretValidator.CheckForSecrets(command, redaction);
-        refusal ??= FileEditReader.Check(command, redaction, format.Level) ?? WrappedCommandReader.Check(command, format);
-        if (!format.Supports(FormatFeature.CommandDirectories) && command.GetAllCommands().Any(c => c.Cwd is not null))
-            refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'cwd' is unavailable until all servers and workers are upgraded.");
-        if (!format.Supports(FormatFeature.LockoutGuards) && command.GetAllCommands().Any(c => c.IsGuarded))
-            refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'guard' is unavailable until all servers and workers are upgraded.");
-        if (!format.Supports(FormatFeature.SqlSecrets) && command.GetAllCommands().Any(c => c.Secrets is not null))
-            refusal ??= Refusal.Create(ApiError.ClusterUpgrading, "'secrets' is unavailable until all servers and workers are upgraded.");
+        var refusal = CommandSecretValidator.CheckForSecrets(command, redaction) ?? FileEditReader.Check(command, redaction);
         // In a notebook's block, a mask is a placeholder that gets its value later.
         if (request.BlockId is null)
             refusal ??= CommandMaskValidator.CheckForMasks(command, redaction) ?? InteractiveCommandRules.Check(command);
         var actor = AuthenticatedCaller.FromContext(context).Actor;
-        refusal ??= FileCopyRequestReader.CheckCaller(command, actor, format);
+        refusal ??= FileCopyRequestReader.CheckCaller(command, actor);
         refusal ??= await KubeSecretValidator.CheckAsync(actor, command, copies, context.RequestAborted);
         // A client previews an upload before it sends the content.
         if (!isPreview)

@@ -1,6 +1,5 @@
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
@@ -11,7 +10,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
 /// <summary>Adds what policy must know about an uploaded folder to its command: the size, the scripts and the named paths.</summary>
-internal sealed class CommandFolderLoader(IInputFileStore files, IClusterFormat format, RedactionRules redaction)
+internal sealed class CommandFolderLoader(IInputFileStore files, RedactionRules redaction)
 {
     private const string Field = "folder";
 
@@ -19,8 +18,6 @@ internal sealed class CommandFolderLoader(IInputFileStore files, IClusterFormat 
     {
         if (request.GetAllCommands().All(command => command.Folder is null))
             return new(request);
-        if (!format.Supports(FormatFeature.CommandFolders))
-            return EditResult<AdHocCommand>.FromRefusal(ApiError.ClusterUpgrading, "'folder' is unavailable until all servers and workers are upgraded.");
 
         var loaded = new List<AdHocCommand>();
         foreach (var command in request.GetAllCommands())

@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.FileEdits;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
@@ -33,15 +32,13 @@ internal static class FileEditReader
     }
 
     /// <summary>Checks the edits among a request's commands and rollbacks, including those that were sent in their text form.</summary>
-    public static Refusal? Check(AdHocCommand request, RedactionRules rules, int formatLevel)
+    public static Refusal? Check(AdHocCommand request, RedactionRules rules)
     {
         foreach (var (index, command) in request.GetAllCommands().Index())
         {
             var prefix = index == 0 ? "" : $"then[{index - 1}].";
             foreach (var edit in new[] { command.Text, command.Rollback }.Select(FileEditCommand.Parse).OfType<FileEditCommand>())
             {
-                if (formatLevel < FormatFeature.FileEdits)
-                    return Refusal.Create(ApiError.ClusterUpgrading, "Files cannot be edited until all servers and workers are upgraded.");
                 if (command.Hosts is not [var host] || host.AsSpan().ContainsAny('=', '*'))
                     return FieldRefusalFactory.Create(prefix + "hosts", "must name one host, because an edit is bound to that host's version of the file");
                 if (CheckSecrets(prefix + "edit", edit, rules) is { } refusal)

@@ -48,7 +48,6 @@ internal sealed class InvestigationEndpoints(
             ResponseType = typeof(Investigation),
             Body = new("InvestigationRequest", static body => ReadOpenRequest(body)),
             BodyExample = """{"ticket_id":"INC-204","environment_profile":"prod-standard","reason":"checkout is slow"}""",
-            ErrorCodes = [ApiError.ClusterUpgrading],
         }).RequireAuthorization(AccessPolicies.Operator);
         group.MapGet(
             "/{id}", GetInvestigationAsync, new RouteDoc("Get an investigation and its Markdown runbook") { ResponseType = typeof(Investigation) });

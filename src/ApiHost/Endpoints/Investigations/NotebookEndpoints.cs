@@ -27,7 +27,7 @@ internal sealed class NotebookEndpoints(InvestigationRouteResolver resolver, Not
             ResponseType = typeof(Notebook),
             Body = new("NotebookChange", static body => ReadChange(body)),
             BodyExample = """{"values":[{"name":"namespace","value":"shop"}],"hosts":["role=web"]}""",
-            ErrorCodes = [ApiError.InvestigationClosed, ApiError.ClusterUpgrading],
+            ErrorCodes = [ApiError.InvestigationClosed],
         }).RequireAuthorization(AccessPolicies.Operator);
     }
 

@@ -3,15 +3,13 @@ using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
 /// <summary>Reads a command's <c>shell</c> field, and loads the state that it refers to.</summary>
-internal sealed class ShellLineReader(IGrainFactory grains, IClusterFormat format)
+internal sealed class ShellLineReader(IGrainFactory grains)
 {
     private const int MaxNameLength = 64;
     private const int MaxPathLength = 1024;
@@ -34,8 +32,6 @@ internal sealed class ShellLineReader(IGrainFactory grains, IClusterFormat forma
 
     public async ValueTask<EditResult<AdHocCommand>> LoadStatesAsync(Actor actor, AdHocCommand request)
     {
-        if (!format.Supports(FormatFeature.ShellLines))
-            return new(null, Refusal.Create(ApiError.ClusterUpgrading, "This shell is unavailable until all servers and workers are upgraded. Use `cavra do`."));
         var commands = new List<AdHocCommand>();
         foreach (var command in request.GetAllCommands())
         {

@@ -1,7 +1,5 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
@@ -20,10 +18,6 @@ internal static class WrappedCommandReader
             body.Fail(Field, "requires 'hosts' or 'cluster', and cannot be combined with 'runbook_id', 'block', 'shell', 'rollback' or 'pause_on_failure'");
         return command with { IsWrapped = true, Then = [.. command.Then.Select(next => next with { IsWrapped = true })] };
     }
-
-    public static Refusal? Check(AdHocCommand command, IClusterFormat format) => command.IsWrapped && !format.Supports(FormatFeature.WrappedCommands)
-        ? Refusal.Create(ApiError.ClusterUpgrading, $"'{Field}' is unavailable until all servers and workers are upgraded.")
-        : null;
 
     private static bool IsPlain(AdHocCommand command) => command is { Shell: null, Database: null }
         && (command.Rollback is null || command.IsRollbackDefault) && (command.Cluster is not null || !command.Hosts.IsEmpty);

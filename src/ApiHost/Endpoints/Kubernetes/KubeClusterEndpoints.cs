@@ -30,7 +30,7 @@ internal sealed class KubeClusterEndpoints(
             BodyExample = """{"environment":"dev","worker_account":true,"namespaces":["shop"],"labels":{"region":"eu"}}""",
             PutErrorCodes =
             [
-                ApiError.VersionConflict, ApiError.KubeClustersFull, ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.ClusterUpgrading,
+                ApiError.VersionConflict, ApiError.KubeClustersFull, ApiError.UnknownCredential, ApiError.CredentialScope,
             ],
             DeleteRemark = "Its credential is not deleted",
         };

@@ -30,7 +30,7 @@ internal sealed class NotificationChannelEndpoints(
             Body = new("NotificationChannelRequest", static body => ChannelRequestReader.Read("", body)),
             BodyExample = """{"type":"slack","url":"https://hooks.slack.example/services/T0/B0/example","environments":["prod"]}""",
             ErrorCodes =
-                [ApiError.VersionConflict, ApiError.ChannelsFull, ApiError.ChannelConfigured, ApiError.ClusterUpgrading, ApiError.CredentialStore],
+                [ApiError.VersionConflict, ApiError.ChannelsFull, ApiError.ChannelConfigured, ApiError.CredentialStore],
         });
         group.MapDelete("/{id}", DeleteChannelAsync, new RouteDoc("Delete a notification channel. Its undelivered notifications are marked as failed")
         {

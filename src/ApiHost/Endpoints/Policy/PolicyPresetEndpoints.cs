@@ -36,7 +36,6 @@ internal sealed class PolicyPresetEndpoints(PolicyPresetService service, IGrainF
                     ErrorCodes =
                     [
                         ApiError.PolicyInFile, ApiError.PolicyCustomized, ApiError.PolicyChanged, ApiError.TooManyProposals,
-                        ApiError.ClusterUpgrading,
                     ],
                 }
             )

@@ -42,7 +42,7 @@ internal sealed class PolicyProposalEndpoints(IProposalStore<PolicyProposal> sto
                 }
             )
             .RequireAuthorization(AccessPolicies.Admin);
-        ApiError[] acceptCodes = [ApiError.PolicyChanged, ApiError.SelfConfirm, ApiError.PolicyInFile, ApiError.ClusterUpgrading];
+        ApiError[] acceptCodes = [ApiError.PolicyChanged, ApiError.SelfConfirm, ApiError.PolicyInFile];
         MapDecisionEndpoint(group, ProposalState.Accepted, "Accept a policy proposal and activate it on all servers", acceptCodes)
             .RequireAuthorization(AccessPolicies.HumanAdmin);
         MapDecisionEndpoint(group, ProposalState.Declined, "Decline or withdraw a policy proposal").RequireAuthorization(AccessPolicies.Admin);

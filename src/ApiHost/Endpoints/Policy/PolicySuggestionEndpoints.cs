@@ -6,7 +6,6 @@ using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Suggestions;
 using Cavra.Actors.Redaction;
@@ -18,7 +17,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
 /// <summary>Handles <c>POST /api/v1/policy/suggest</c>, which returns the policy entries that commands need. Nothing is saved.</summary>
 internal sealed class PolicySuggestionEndpoints(
-    IGrainFactory grains, PolicyDataProvider policy, IClusterFormat format, IInvestigationStore investigations, NotebookService notebooks,
+    IGrainFactory grains, PolicyDataProvider policy, IInvestigationStore investigations, NotebookService notebooks,
     RunAuthorizer access,
     RedactionRules redaction)
 {
@@ -52,8 +51,7 @@ internal sealed class PolicySuggestionEndpoints(
         }
 
         var active = policy.GetForTenant(request.Plan.Actor.Tenant);
-        var canLimitArguments = format.Supports(FormatFeature.PolicyArgumentLimits);
-        var suggestion = PolicySuggester.Suggest(plan, active, request.ReadOnlyCommands, canLimitArguments);
+        var suggestion = PolicySuggester.Suggest(plan, active, request.ReadOnlyCommands);
         var otherProblems = reply.Problems.Select(problem => DescribeRemainingProblem(problem, plan, suggestion.Policy ?? active)).OfType<string>();
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new PolicySuggestionResponse(
             plan.RunbookId, suggestion.Addition, suggestion.Policy?.Text, [.. suggestion.Denials, .. otherProblems, .. suggestion.OpenEntries],

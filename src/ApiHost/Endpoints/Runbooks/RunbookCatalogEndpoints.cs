@@ -60,7 +60,7 @@ internal sealed class RunbookCatalogEndpoints(
         var actor = AuthenticatedCaller.FromContext(context).Actor;
         var isSearch = !string.IsNullOrWhiteSpace(search.Text);
         var found = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value)
-            .InvokeOnCurrentReleaseAsync(c => c.SearchRunbooksAsync(search with { BestFirst = isSearch }));
+            .SearchRunbooksAsync(search with { BestFirst = isSearch });
         var map = await access.GetMapAsync(actor.Tenant);
         var matches = found
             .Where(r => map.CanRead(actor, r))

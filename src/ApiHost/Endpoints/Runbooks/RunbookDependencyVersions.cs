@@ -12,7 +12,7 @@ internal static class RunbookDependencyVersions
         var uses = CanonicalRunbookSerializer.GetUsedRunbooks(document.CanonicalJson);
         if (uses.IsEmpty) return [];
         ImmutableArray<string> ids = [.. uses.Select(u => u.RunbookId).Distinct(StringComparer.Ordinal)];
-        var summaries = await catalog.InvokeOnCurrentReleaseAsync(c => c.SearchRunbooksAsync(new RunbookQuery { Limit = ids.Length, Ids = ids }));
+        var summaries = await catalog.SearchRunbooksAsync(new RunbookQuery { Limit = ids.Length, Ids = ids });
         var latest = summaries.ToDictionary(r => r.RunbookId, r => (int?)r.Version, StringComparer.Ordinal);
         return [.. uses.Select(use => new RunbookUseView(use.RunbookId, use.Version, latest.GetValueOrDefault(use.RunbookId), use.Through))];
     }

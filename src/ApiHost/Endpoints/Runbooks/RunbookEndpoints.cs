@@ -133,7 +133,7 @@ internal sealed class RunbookEndpoints(
         var actor = AuthenticatedCaller.FromContext(context).Actor;
         var map = await access.GetMapAsync(actor.Tenant);
         var unfiltered = map.Rules.IsEmpty ? query : query with { Limit = int.MaxValue };
-        var found = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.SearchRunbooksAsync(unfiltered));
+        var found = await GetCatalogGrain(context).SearchRunbooksAsync(unfiltered);
         return [.. found.Where(runbook => map.CanRead(actor, runbook)).Take(query.Limit)];
     }
 
@@ -145,7 +145,7 @@ internal sealed class RunbookEndpoints(
         var document = await GetCatalogGrain(context).GetRunbookAsync(GetRunbookId(context), version);
         if (document is null) return NotFound;
 
-        var retirement = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.GetRetirementAsync(document.RunbookId));
+        var retirement = await GetCatalogGrain(context).GetRetirementAsync(document.RunbookId);
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
         var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
         var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
@@ -192,9 +192,6 @@ internal sealed class RunbookEndpoints(
             IsTeamEdit = !AuthenticatedCaller.FromContext(context).Actor.HasRole(Roles.Admin),
             GrantedDigests = await GrantEditGuard.ListDigestsAsync(context, GetRunbookId(context)),
         };
-        // During an upgrade, the catalog can be on a server that ignores the condition.
-        if (command.IsCreateOnly && await GetCatalogGrain(context).GetRunbookAsync(command.RunbookId, null) is not null)
-            return command.CreateExistsRefusal();
         var secrets = await _secretScanner.FindAsync(command.Actor.Tenant, text, command.Folders, context.RequestAborted);
         var reply = secrets.IsEmpty ? await GetCatalogGrain(context).SaveRunbookAsync(command) : new(null, false, false, secrets, null);
         if (reply.Problems.Length > 0)
@@ -242,7 +239,7 @@ internal sealed class RunbookEndpoints(
         var text = await RequestBodyReader.ReadTextAsync(context, IsRunbookMediaType);
         if (text is null) return ApiResult<RunbookValidation>.ProblemWritten;
         var mediaType = GetNormalizedMediaType(context);
-        var checkResult = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.AnalyzeRunbookAsync(text, mediaType));
+        var checkResult = await GetCatalogGrain(context).AnalyzeRunbookAsync(text, mediaType);
         var (problems, requirements) = checkResult;
         problems = problems.AddRange(RunbookSecretScanner.FindInText(text));
         if (string.IsNullOrEmpty(context.Request.Query["id"])

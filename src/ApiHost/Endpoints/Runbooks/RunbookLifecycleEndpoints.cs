@@ -51,7 +51,7 @@ internal sealed class RunbookLifecycleEndpoints(IGrainFactory grains)
         var change = new ChangeRunbookLife(actor, id, targetState, string.IsNullOrWhiteSpace(reason)
             ? null
             : reason, RequestTrace.GetOrCreate(context).TraceId);
-        var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).InvokeOnCurrentReleaseAsync(c => c.ChangeLifecycleAsync(change));
+        var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).ChangeLifecycleAsync(change);
         if (reply.Refusal?.Code == ApiError.RunbookNotFound)
             await ProblemResponseWriter.WriteAsync(context, ApiError.RunbookNotFound, "The runbook was not found.");
         else if (reply.Refusal is { } refusal) await ProblemResponseWriter.WriteAsync(context, refusal);

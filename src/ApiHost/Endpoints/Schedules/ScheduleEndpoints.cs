@@ -13,7 +13,6 @@ using Cavra.Actors.Application.Schedules;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Schedules;
@@ -27,7 +26,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 /// cannot change schedules, because a schedule could start runs that the account is not allowed to start.
 /// </summary>
 internal sealed class ScheduleEndpoints(
-    IGrainFactory grains, IScheduleReader reader, IdempotentRequestExecutor requests, IClusterFormat format, EnvironmentAuthorizer scope,
+    IGrainFactory grains, IScheduleReader reader, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope,
     WallClock clock, INotificationChannelDirectory channels, TriggerAuthorizer triggers, GrantOfferBuilder offers, ScheduleBlockFinder blocks,
     SecretInputProtector secretInputs)
 {
@@ -154,7 +153,7 @@ internal sealed class ScheduleEndpoints(
         if (body is null) return;
         var now = clock.Time.GetUtcNow();
         var schedule = ReadPreviewRequest(body);
-        schedule = await ScheduleProfileSelector.SelectAsync(grains, format, actor, schedule, ReadEnvironment(body, schedule));
+        schedule = await ScheduleProfileSelector.SelectAsync(grains, actor, schedule, ReadEnvironment(body, schedule));
         if (schedule.RunbookId.Length > 0 && await RejectIfOutOfScopeAsync(context, schedule)) return;
         if (await RejectIfOtherTeamsAsync(context, schedule)) return;
         // Reuse the saved anchor if the interval is unchanged, so that the run times stay the same.
@@ -210,14 +209,12 @@ internal sealed class ScheduleEndpoints(
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var (schedule, version) = ReadPutRequest(GetScheduleName(context), body);
-        schedule = await ScheduleProfileSelector.SelectAsync(grains, format, actor, schedule, ReadEnvironment(body, schedule));
+        schedule = await ScheduleProfileSelector.SelectAsync(grains, actor, schedule, ReadEnvironment(body, schedule));
         if (await RejectIfOtherTeamsAsync(context, schedule)) return;
         var stored = await reader.FindByNameAsync(actor.Tenant, schedule.Name, context.RequestAborted);
         schedule = ScheduleRules.ApplyCronDaysDefault(schedule, stored);
         ScheduleRules.ValidateSchedule(actor.Tenant, schedule with { Anchor = clock.Time.GetUtcNow() }, clock.Time.GetUtcNow(), body.Fail);
         await SchedulePlanValidator.ValidatePlanAsync(grains, actor, schedule, body);
-        if (schedule.OnlyReads && !format.Supports(FormatFeature.ReadOnlySchedules))
-            body.Fail("only_reads", "cannot be used until all servers are upgraded, because older servers ignore this setting and would also run steps that make changes");
         version ??= IfMatchPrecondition.GetExpectedVersion(context);
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
         schedule = await SealInputsAsync(actor.Tenant, schedule);

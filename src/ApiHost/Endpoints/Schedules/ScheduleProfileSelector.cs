@@ -1,7 +1,6 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
@@ -16,7 +15,7 @@ internal static class ScheduleProfileSelector
 {
     /// <summary>Returns the schedule with its profile. If there is no plan, <see cref="SchedulePlanValidator"/> reports why.</summary>
     public static async Task<Schedule> SelectAsync(
-        IGrainFactory grains, IClusterFormat format, Actor actor, Schedule schedule, TargetEnvironment? environment)
+        IGrainFactory grains, Actor actor, Schedule schedule, TargetEnvironment? environment)
     {
         if (schedule.EnvironmentProfile is not null || schedule.RunbookId.Length == 0) return schedule;
         var request = ScheduleRecordFactory.CreatePlanRequest(actor.Tenant, schedule with { Owner = actor.Person }) with
@@ -24,11 +23,11 @@ internal static class ScheduleProfileSelector
             Environment = environment,
             KeepsCriticalDefault = false,
         };
-        if ((await grains.PlanSessionAsync(request, format)).Plan?.EnvironmentProfile is { } profile)
+        if ((await grains.PlanSessionAsync(request)).Plan?.EnvironmentProfile is { } profile)
             // A schedule without a profile follows its runbook's only environment, in the strictest profile.
             return environment is null && profile != EnvironmentProfile.ProdStandard ? schedule : schedule with { EnvironmentProfile = profile };
         var inferred = environment is null
-            ? (await grains.PlanSessionAsync(request with { InferAmong = PlanRequestReader.AllEnvironments }, format)).Plan
+            ? (await grains.PlanSessionAsync(request with { InferAmong = PlanRequestReader.AllEnvironments })).Plan
             : null;
         return schedule with
         {

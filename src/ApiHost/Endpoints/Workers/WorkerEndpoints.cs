@@ -6,7 +6,6 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Queries;
@@ -21,7 +20,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 /// </summary>
 internal sealed class WorkerEndpoints(
     IGrainFactory grains, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, ISessionReader sessions,
-    PolicyDataProvider policy, IWorkerKeyStore keys, IClusterFormat format, RunAuthorizer runs)
+    PolicyDataProvider policy, RunAuthorizer runs)
 {
     private const int MaxReasonLength = 2000;
     private static readonly RequestBodyDoc ReasonBodyDoc = new("WorkerReason", static body => ReadReason(body));
@@ -103,7 +102,6 @@ internal sealed class WorkerEndpoints(
                 Body = ReasonBodyDoc,
                 BodyExample = """{"reason":"faulty disk"}""",
                 SupportsIdempotencyKey = true,
-                ErrorCodes = [ApiError.ClusterUpgrading],
             }
         )
         .RequireAuthorization(AccessPolicies.Admin);
@@ -144,9 +142,7 @@ internal sealed class WorkerEndpoints(
         ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.DrainAsync(actor, DescribeDrain(actor, reason)));
 
     private Task<ApiResult<WorkerView>> KeepWorkerDrainedAsync(HttpContext context) =>
-        ApplyWorkerChangeAsync(context, async (worker, actor, reason) => !format.Supports(FormatFeature.KeptDrains)
-            ? new(null, Refusal.Create(ApiError.ClusterUpgrading, "A drain cannot be kept until all servers and workers are upgraded."))
-            : await worker.KeepDrainedAsync(actor, DescribeDrain(actor, reason)));
+        ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.KeepDrainedAsync(actor, DescribeDrain(actor, reason)));
 
     private static string DescribeDrain(Actor actor, string reason) => reason.Length > 0 ? reason : $"drained by {actor.Subject}";
 
@@ -154,14 +150,7 @@ internal sealed class WorkerEndpoints(
         ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.StopDrainingAsync(actor, reason));
 
     private Task<ApiResult<WorkerView>> UnregisterWorkerAsync(HttpContext context) =>
-        ApplyWorkerChangeAsync(context, async (worker, actor, reason) =>
-        {
-            var reply = await worker.RemoveWorkerAsync(actor, reason);
-            // A server of an earlier release leaves this to its caller.
-            if (reply.Refusal is null && !format.Supports(FormatFeature.KeyRetirementOnRemoval))
-                await keys.RetireKeysAsync(worker.GetPrimaryKeyString(), actor.Tenant.Value, CancellationToken.None);
-            return reply;
-        });
+        ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.RemoveWorkerAsync(actor, reason));
 
     private async Task<ApiResult<WorkerView>> ApplyWorkerChangeAsync(HttpContext context, Func<IAgentWorker, Actor, string, Task<WorkerReply>> change)
     {

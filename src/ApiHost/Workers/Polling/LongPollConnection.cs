@@ -50,8 +50,7 @@ internal sealed class LongPollConnection
         var isOpen = false;
         try
         {
-            // Report the transport as WebSocket. Sessions don't depend on the transport, and earlier releases don't recognize another
-            // value.
+            // Report the transport as WebSocket. Sessions don't depend on it, and the API declares no value for long polling.
             var opened = await _client.WorkerGrain.OpenChannelAsync(Channel.Link.ChannelId, _reference, TransportChannel.Websocket);
             isOpen = opened.Refusal is null;
             return opened.Refusal;

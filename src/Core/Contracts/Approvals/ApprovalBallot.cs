@@ -4,10 +4,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Approvals;
 
-/// <summary>
-/// The part of a <see cref="DecideStep"/> command that the approval task evaluates. It remains a separate type for compatibility with silos
-/// of the previous release.
-/// </summary>
+/// <summary>The part of a <see cref="DecideStep"/> command that the approval task evaluates.</summary>
 [GenerateSerializer, Alias("cavra.approval-ballot"), Immutable]
 public sealed record ApprovalBallot(Actor Actor, bool Approved, string? Notes, string? ApproverRole, string? Digest, string? TraceId)
 {

@@ -143,7 +143,7 @@ public sealed record UndoChoice(SessionId SessionId, string Name, ImmutableArray
 [GenerateSerializer, Alias("cavra.undoable-changes"), Immutable]
 public sealed record UndoableChanges(string Title, ImmutableArray<UndoPart> Parts, ImmutableArray<int> RemainingSteps)
 {
-    /// <summary>The finished run's runbook, whose owner the planner looks up. Null if a server of an earlier release sent the request.</summary>
+    /// <summary>The finished run's runbook, whose owner the planner looks up.</summary>
     [Id(3)] public SourceRunbook? Runbook { get; init; }
 
     /// <summary>In the undo of a job, the runs with changes that stay.</summary>
@@ -164,7 +164,7 @@ public sealed record UndoPart(PlannedUndo Undo, ImmutableArray<string> Hosts, Im
     /// <summary>Steps that may have drained a service that this part interrupts, and that the undo skips. Each is a number and a name.</summary>
     [Id(3)] public ImmutableArray<string> SkippedPreparations { get; init; }
 
-    /// <summary>The runbooks of the steps' runs, whose owners the planner looks up. Unset if a server of an earlier release sent the part.</summary>
+    /// <summary>The runbooks of the steps' runs, whose owners the planner looks up.</summary>
     [Id(230)] public ImmutableArray<SourceRunbook> Runbooks { get; init; }
 
     /// <summary>Whether the part runs the written rollback of its only step. If it reverses no steps, that is a reload to repeat.</summary>

@@ -110,12 +110,10 @@ public sealed record PlanReply
     /// <summary>The names of the sandbox profile's controls.</summary>
     [Id(3)] public ImmutableArray<string> Controls { get; init; } = [];
 
-    /// <summary>
-    /// The plan's hosts and their labels. Unset if there are too many hosts, or if a silo of an earlier release built the plan.
-    /// </summary>
+    /// <summary>The plan's hosts and their labels. Unset if there are too many hosts.</summary>
     [Id(4)] public ImmutableArray<LabelledHosts> Hosts { get; init; }
 
-    /// <summary>The runbook's settings that the plan does not follow. Unset if a silo of an earlier release built the plan.</summary>
+    /// <summary>The runbook's settings that the plan does not follow.</summary>
     [Id(5)] public ImmutableArray<string> Warnings { get; init; }
 
     /// <summary>The scope of the plan, if the access list withholds the plan from the requester.</summary>

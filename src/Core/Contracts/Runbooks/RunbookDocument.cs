@@ -117,10 +117,7 @@ public sealed record PutRunbookReply(
     Refusal? Refusal
 )
 {
-    /// <summary>
-    /// The runbooks that include steps from an earlier version, such as <c>runbook rb-deploy</c>. Unset if a server of an earlier release
-    /// responds.
-    /// </summary>
+    /// <summary>The runbooks that include steps from an earlier version, such as <c>runbook rb-deploy</c>.</summary>
     [Id(5)] public ImmutableArray<string> UsedBy { get; init; }
 }
 
@@ -130,7 +127,7 @@ public sealed record PutRunbookReply(
 [GenerateSerializer, Alias("cavra.runbook-check"), Immutable]
 public sealed record RunbookCheck(ImmutableArray<RunbookProblem> Problems, ImmutableArray<string> Needs)
 {
-    /// <summary>The source line of each step, in step order. Servers of earlier releases omit this field.</summary>
+    /// <summary>The source line of each step, in step order.</summary>
     [Id(2)] public ImmutableArray<int> Lines { get; init; }
 }
 

@@ -36,7 +36,7 @@ public sealed record TakeRunbooks(string Source, string Commit, ImmutableArray<R
 
     /// <summary>
     /// The files, links and submodules that exist in the commit but from which no runbook was read. A runbook that was synced from one of
-    /// them must not be archived. Null if an earlier release sent the request.
+    /// them must not be archived.
     /// </summary>
     [Id(5)] public string[]? UnreadPaths { get; init; }
 

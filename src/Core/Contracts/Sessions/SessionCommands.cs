@@ -25,7 +25,7 @@ public abstract record SessionCommand
     /// </summary>
     [Id(3)] public string? Traceparent { get; init; }
 
-    /// <summary>Whether to reply with the brief form of the session. Silos of the previous release ignore this.</summary>
+    /// <summary>Whether to reply with the brief form of the session.</summary>
     [Id(4)] public bool WantsBriefReply { get; init; }
 }
 

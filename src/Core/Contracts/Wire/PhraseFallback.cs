@@ -1,12 +1,10 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Approvals;
-using Cavra.Actors.Databases;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Wire;
 
 /// <summary>
-/// The only code that reads Cavra's own sentences. It recovers facts from stored runs and older servers, which lack the fields for them, and
+/// The only code that reads Cavra's own sentences. It recovers facts from signed events and stored plans, which cannot be converted, and
 /// shortens messages for display. Text that it does not recognize is unknown, or is shown whole. New facts need a field instead.
 /// </summary>
 public static partial class PhraseFallback
@@ -21,10 +19,6 @@ public static partial class PhraseFallback
     public const string CheckStillFails = "still fails after the rollback";
 
     private const string ExitCode = "exit code ";
-
-    /// <summary>Returns the effect of a step in an approval request of any release.</summary>
-    public static StepEffect GetEffect(ApprovalStep step) =>
-        step.Effect ?? InferEffect(step.ReadOnly, step.Irreversible, step.Rollback?.Automatic, step.Fields.IsDefault ? [] : step.Fields);
 
     /// <summary>Describes a step that has no <c>effect</c> field. It never concludes that a change can be undone exactly.</summary>
     /// <param name="isRollbackAutomatic">Null if the step has no rollback.</param>
@@ -44,17 +38,6 @@ public static partial class PhraseFallback
             _ => (EffectAction.Change, Reversal.Unknown),
         };
         return new(action, reversal, preview, users);
-    }
-
-    /// <summary>Adds the fields that earlier workers put only in the title of a table of changed rows.</summary>
-    public static SqlResultTable AddRowChange(SqlResultTable table)
-    {
-        if (table is not { Title: { } title, Change: null, IsSummary: false })
-            return table;
-        if (RowTitleRegex.Match(title) is not { Success: true, Groups: var parts })
-            return table with { IsSummary = title == "Changed rows" };
-        var count = int.Parse(parts["count"].Value, CultureInfo.InvariantCulture);
-        return table with { Change = new(parts["table"].Value, parts["action"].Value, count, parts["others"].Success) };
     }
 
     /// <summary>Runbooks cannot use the prefix, which stored plans and their digests contain.</summary>
@@ -93,7 +76,7 @@ public static partial class PhraseFallback
     public static bool StartsWithMessage(string? detail, string message) =>
         detail == message || detail?.StartsWith(message + "; ", StringComparison.Ordinal) == true;
 
-    /// <summary>Reads the result of a repeated check from the detail of a rollback by an earlier worker.</summary>
+    /// <summary>Reads the result of a repeated check from the detail of a rollback event that lacks the field.</summary>
     public static bool? InferCheckPassed(string? detail) => detail is null ? null : !Has(detail, CheckStillFails);
 
     /// <summary>Returns whether a preview leaves out some content. Approvals are bound to its text, so the wording is fixed.</summary>
@@ -129,8 +112,4 @@ public static partial class PhraseFallback
     private static BoundedRegex StepMentionRegex => field ??= new(
         @"((?<=^|[.:] )Steps?|(?<=\b(for|of|to|inputs,) )step) (?<number>[0-9]{1,6})(, (?<number>[0-9]{1,6}))*\b(?<remark> \([^()]*\))?",
         RegexOptions.ExplicitCapture);
-
-    private static BoundedRegex RowTitleRegex => field ??= new(
-        @"^(?<table>.*): (?<count>[0-9]{1,9}) (?<action>delete|update|insert)e?d(?<others> by others since)?\z",
-        RegexOptions.Singleline | RegexOptions.ExplicitCapture);
 }

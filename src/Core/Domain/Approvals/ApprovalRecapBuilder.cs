@@ -1,6 +1,5 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Approvals;
 
@@ -39,14 +38,14 @@ public static class ApprovalRecapBuilder
 
     internal static string? LabelEffect(ApprovalRequest request) => request.Steps.IsDefaultOrEmpty
         ? null
-        : string.Join(", ", StepEffect.ListLabels([.. request.Steps.Select(PhraseFallback.GetEffect)]));
+        : string.Join(", ", StepEffect.ListLabels([.. request.Steps.Select(step => step.Effect!)]));
 
     /// <summary>Programs compare this text, so its words must not change.</summary>
     internal static string? DescribeEffect(ApprovalRequest request)
     {
         if (request.Steps.IsDefaultOrEmpty)
             return null;
-        var effects = request.Steps.Select(PhraseFallback.GetEffect).ToList();
+        var effects = request.Steps.Select(step => step.Effect!).ToList();
         var changes = effects.Where(effect => effect.Action != EffectAction.Read).DefaultIfEmpty(effects[0]);
         var texts = changes.OrderByDescending(effect => effect.Reversal).Select(DescribeReversal).Distinct(StringComparer.Ordinal);
         return string.Join(", ", request.Steps.Any(step => step.Destructive) ? texts.Prepend("destructive") : texts);

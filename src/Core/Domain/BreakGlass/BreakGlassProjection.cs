@@ -41,10 +41,9 @@ internal static class BreakGlassProjection
         _ => item.TicketId,
     };
 
-    /// <param name="canResolve">Whether every server can send the notification that resolves an incident.</param>
-    public static IReadOnlyList<OutboxRow> BuildOutboxRows(BreakGlassItem item, BreakGlassChange change, bool canResolve = true)
+    public static IReadOnlyList<OutboxRow> BuildOutboxRows(BreakGlassItem item, BreakGlassChange change)
     {
-        if (canResolve && (item.State == BreakGlassState.Reviewed || (change == BreakGlassChange.Expired && !item.IsAwaitingReview)))
+        if (item.State == BreakGlassState.Reviewed || (change == BreakGlassChange.Expired && !item.IsAwaitingReview))
             return [CreateRow(NotificationEventTypes.IncidentResolved, item) with { Resolves = IncidentEventTypes, IsAnnouncement = item.IsLogin }];
         if (change == BreakGlassChange.LoginIssued) return [CreateRow(NotificationEventTypes.EmergencyLogin, item) with { IsAnnouncement = true }];
         var type = change switch

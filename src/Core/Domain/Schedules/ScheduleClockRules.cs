@@ -10,12 +10,11 @@ public static class ScheduleClockRules
     public static readonly TimeSpan MaxSkew = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns the schedule continued from now if it has processed times that are still to come, or null.</summary>
-    /// <param name="canRepeat">Whether every server knows <see cref="StoredSchedule.RepeatThrough"/>.</param>
-    public static StoredSchedule? Rewind(StoredSchedule stored, DateTimeOffset now, bool canRepeat)
+    public static StoredSchedule? Rewind(StoredSchedule stored, DateTimeOffset now)
     {
         if (stored.ProcessedThrough - now <= MaxSkew)
             return null;
-        var isLarge = canRepeat && ClockCorrection.IsFarAhead(stored.ProcessedThrough, now);
+        var isLarge = ClockCorrection.IsFarAhead(stored.ProcessedThrough, now);
         return stored with
         {
             ProcessedThrough = now,

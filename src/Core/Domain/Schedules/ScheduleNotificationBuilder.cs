@@ -14,12 +14,12 @@ internal static class ScheduleNotificationBuilder
     private static readonly TimeSpan MinStreakInterval = TimeSpan.FromHours(1);
 
     /// <summary>Builds the notifications for the history entries that a write adds.</summary>
-    public static IEnumerable<OutboxRow> BuildHistoryRows(StoredSchedule before, StoredSchedule after, bool canResolve)
+    public static IEnumerable<OutboxRow> BuildHistoryRows(StoredSchedule before, StoredSchedule after)
     {
         if (after.History is not [var latest, ..] || ReferenceEquals(latest, before.History.FirstOrDefault())) return [];
         return latest.Outcome switch
         {
-            ScheduleOutcome.Started when canResolve && HasProblem(before) => [CreateResolvedRow(after, latest.At)],
+            ScheduleOutcome.Started when HasProblem(before) => [CreateResolvedRow(after, latest.At)],
             ScheduleOutcome.Refused when IsFirstRefusalOfDay(before.Schedule, latest) => [CreateRefusedRow(after, latest)],
             ScheduleOutcome.HeldBack when after.StartingOccurrence is null && CreateSkippingRow(after) is { } skipping => [skipping],
             _ => [],

@@ -93,7 +93,6 @@ public static class ScheduleRules
         }
 
         if (schedule.Cron is null == schedule.Every is null) AddError("cron", "is required unless 'every' is set; specify exactly one of the two");
-        // Schedules saved by earlier releases have no setting for this; those releases required both day fields to match.
         var cron = schedule.Cron is { } expression ? ParseCron(expression, schedule.CronDays ?? CronDays.Both, AddError) : null;
         var every = TimeSpan.Zero;
         if (schedule.Every is { } interval

@@ -57,6 +57,5 @@ internal readonly record struct PlanReplyCacheKey(
     long DirectoryVersion,
     bool IsSigned,
     bool IsScheduled,
-    bool CanDeferReadChecks = true,
     bool IsUnattended = false
 );

@@ -10,8 +10,8 @@ namespace Cavra.Actors.Domain.Sources;
 /// </summary>
 /// <param name="Action"><see cref="PutAction"/> or <see cref="RemoveAction"/>.</param>
 /// <param name="Actor">The subject who made the change.</param>
-/// <param name="Detail">The entry's detail, as written by <see cref="FormatAuditDetail"/> or by an earlier release.</param>
-/// <param name="LastKnownOwner">The subject's owner according to the directory. Used for entries of earlier releases.</param>
+/// <param name="Detail">The entry's detail, which may lack the parts that <see cref="FormatAuditDetail"/> adds to the path.</param>
+/// <param name="LastKnownOwner">The subject's owner according to the directory. Used if the detail names none.</param>
 public sealed record SourceAuditChange(DateTimeOffset At, string Action, string Actor, string Detail, string? LastKnownOwner)
 {
     /// <summary>The audit action for creating or changing a source.</summary>

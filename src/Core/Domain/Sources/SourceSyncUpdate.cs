@@ -19,15 +19,14 @@ public sealed record SourceSyncUpdate(SourceState State, AuditEntry Audit, IRead
     /// <param name="state">The sync state that includes the commit.</param>
     /// <param name="changes">The runbooks that the commit saved or archived.</param>
     /// <param name="isRewritten">Whether the previous commit is no longer in the Git history.</param>
-    /// <param name="canResolve">Whether every server can send the notification that resolves an incident.</param>
     public static SourceSyncUpdate ForAppliedCommit(
-        RunbookSource source, SourceState state, TakenRunbooks changes, bool isRewritten, DateTimeOffset now, bool canResolve)
+        RunbookSource source, SourceState state, TakenRunbooks changes, bool isRewritten, DateTimeOffset now)
     {
         var detail = $"{state.Commit!.Id}: {changes.Stored.Length} saved, {changes.Retired.Length} archived"
             + (changes.RestoredCount > 0 ? $", {changes.RestoredCount} restored" : "") + DescribeRefChange(source.State, state, isRewritten);
         return new(
             state with { SourceVersion = source.Version, TakenAt = now }, CreateAuditEntry(source, "source.take", detail, now),
-            canResolve && source.State?.Problem is not null ? [CreateResolvedNotification(source, now)] : []);
+            source.State?.Problem is not null ? [CreateResolvedNotification(source, now)] : []);
     }
 
     /// <summary>

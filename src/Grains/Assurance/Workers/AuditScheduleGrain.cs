@@ -4,7 +4,7 @@ namespace Cavra.Actors.Grains.Assurance.Workers;
 
 /// <summary>
 /// Holds the state of <see cref="AuditWorkerGrain"/>. That grain's key is the bare tenant name, which is unsafe for grain storage and which existing
-/// reminders and older servers still use.
+/// reminders use.
 /// </summary>
 [GrainType("auditschedule")]
 internal sealed class AuditScheduleGrain([PersistentState("audit-schedule", AuditSchedule.StorageName)] IPersistentState<AuditScheduleState> state)

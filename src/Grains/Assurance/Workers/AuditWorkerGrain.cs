@@ -148,7 +148,7 @@ internal sealed partial class AuditWorkerGrain(
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
         var minutes = Math.Clamp((int)status.Period.TotalMinutes, 1, RetryWorkerPlanner.MaxIntervalMinutes);
-        // Older servers set the reminder without storing settings, so stored settings for another interval are out of date.
+        // A reminder can lack stored settings, and settings for another interval are out of date.
         var schedule = await Schedule.GetAsync() is { } stored && stored.IntervalMinutes == minutes ? stored : CreateDefaultSchedule(minutes);
         var request = new AssuranceRequest(Actor.ForSystem(Tenant), "schedule", null);
         var reply = await RunOnceAsync(

@@ -97,7 +97,8 @@ internal sealed class ApprovalReader(DatabaseExecutor database) : IApprovalReade
         while (await reader.ReadAsync(cancellationToken))
         {
             ApprovalId? successor = reader.GetStringOrNull(1) is { } id ? new ApprovalId(id) : null;
-            var approval = ApprovalJsonSerializer.ReadColumn(reader, 0);
+            // Evidence uses the lists without a recap, and must show only what was stored.
+            var approval = hasRecap ? ApprovalJsonSerializer.ReadColumn(reader, 0) : ApprovalJsonSerializer.ReadColumnAsStored(reader, 0);
             var recap = hasRecap ? ApprovalRecapBuilder.Build(approval) : null;
             items.Add(new(approval, successor) { RestoreWarning = reader.GetStringOrNull(2), Recap = recap });
         }

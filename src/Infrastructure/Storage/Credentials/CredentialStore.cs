@@ -17,22 +17,25 @@ internal sealed class CredentialStore(DatabaseExecutor database) : ICredentialSt
     private const string Columns =
         "tenant_id, credential_id, scope, capability, source, vault_mount, vault_path, vault_field, version, updated_at, updated_by";
 
-    // Servers of earlier releases use only this table, which holds one environment per credential ID.
-    private const string PrimaryTable = "credentials";
-    private const string OverflowTable = "further_credentials";
-
-    // An older server may have moved a primary row to an environment that also has a row in the overflow table. The newest version wins.
-    private const string SelectSql = $"""
-        SELECT DISTINCT ON (tenant_id, credential_id, scope) {Columns}
-        FROM (SELECT {Columns} FROM {PrimaryTable} UNION ALL SELECT {Columns} FROM {OverflowTable}) c
-        """;
+    private const string SelectSql = $"SELECT {Columns} FROM credentials";
 
     private const string KeyPredicateSql = "tenant_id = $1 AND credential_id = $2 AND scope = $3";
-    private const string OrderBySql = "ORDER BY tenant_id, credential_id, scope, version DESC";
+    private const string OrderBySql = "ORDER BY tenant_id, credential_id, scope";
+
+    private const string InsertSql = $"""
+        INSERT INTO credentials ({Columns}) VALUES ($1, $2, $3, $4::text, $5, $6::text, $7::text, $8::text, $9, $10, $11)
+        ON CONFLICT DO NOTHING RETURNING 1
+        """;
+
+    private const string UpdateSql = $"""
+        UPDATE credentials SET capability = $4::text, source = $5, vault_mount = $6::text, vault_path = $7::text, vault_field = $8::text,
+            version = $9, updated_at = $10, updated_by = $11
+        WHERE {KeyPredicateSql} AND version <= $12 RETURNING 1
+        """;
 
     private static readonly string SelectRevisionsSql = $"""
         SELECT tenant_id, {DatabaseExecutor.BuildRevisionSql("credential_id || ' ' || scope || ' ' || version")}
-        FROM (SELECT {Columns} FROM {PrimaryTable} UNION ALL SELECT {Columns} FROM {OverflowTable}) c GROUP BY tenant_id
+        FROM credentials GROUP BY tenant_id
         """;
 
     private readonly FencedWriter _write = new(database);
@@ -64,7 +67,7 @@ internal sealed class CredentialStore(DatabaseExecutor database) : ICredentialSt
         DatabaseExecutor.CreateListReader(ReadCredential),
         cancellationToken);
 
-    public async Task<bool> TrySaveAsync(Credential credential, long expectedVersion, AuditEntry audit)
+    public Task<bool> TrySaveAsync(Credential credential, long expectedVersion, AuditEntry audit)
     {
         List<object?> row =
         [
@@ -73,39 +76,13 @@ internal sealed class CredentialStore(DatabaseExecutor database) : ICredentialSt
             credential.Version, credential.UpdatedAt.UtcDateTime, credential.UpdatedBy,
         ];
         if (expectedVersion > 0) row.Add(expectedVersion);
-        return await TryWriteWithAuditAsync(expectedVersion > 0 ? BuildUpdateSql(PrimaryTable) : BuildInsertSql(PrimaryTable), row, audit)
-            || await TryWriteWithAuditAsync(expectedVersion > 0 ? BuildUpdateSql(OverflowTable) : BuildInsertSql(OverflowTable), row, audit);
+        return TryWriteWithAuditAsync(expectedVersion > 0 ? UpdateSql : InsertSql, row, audit);
     }
 
-    public async Task<bool> TryRemoveAsync(Credential credential, AuditEntry audit)
-    {
-        object?[] row = [credential.Tenant.Value, credential.CredentialId, WireNames<TargetEnvironment>.GetName(credential.Scope),
-            credential.Version];
-        foreach (var table in new[] { PrimaryTable, OverflowTable })
-        {
-            if (!await TryWriteWithAuditAsync($"DELETE FROM {table} WHERE {KeyPredicateSql} AND version = $4 RETURNING 1", row, audit)) continue;
-            // Also delete any older version in the other table, which would otherwise become visible again.
-            var otherTable = table == PrimaryTable ? OverflowTable : PrimaryTable;
-            await database.ExecuteBatchAsync(
-                CancellationToken.None, DatabaseExecutor.CreateCommand($"DELETE FROM {otherTable} WHERE {KeyPredicateSql} AND version < $4", row));
-            return true;
-        }
-
-        return false;
-    }
-
-    // The primary table holds only one environment per credential ID.
-    private static string BuildInsertSql(string table) => $"""
-        INSERT INTO {table} ({Columns}) SELECT $1, $2, $3, $4::text, $5, $6::text, $7::text, $8::text, $9, $10, $11
-        WHERE NOT EXISTS (SELECT FROM {PrimaryTable} WHERE {KeyPredicateSql})
-        ON CONFLICT DO NOTHING RETURNING 1
-        """;
-
-    private static string BuildUpdateSql(string table) => $"""
-        UPDATE {table} SET capability = $4::text, source = $5, vault_mount = $6::text, vault_path = $7::text, vault_field = $8::text, version = $9,
-            updated_at = $10, updated_by = $11
-        WHERE {KeyPredicateSql} AND version <= $12 RETURNING 1
-        """;
+    public Task<bool> TryRemoveAsync(Credential credential, AuditEntry audit) => TryWriteWithAuditAsync(
+        $"DELETE FROM credentials WHERE {KeyPredicateSql} AND version = $4 RETURNING 1",
+        [credential.Tenant.Value, credential.CredentialId, WireNames<TargetEnvironment>.GetName(credential.Scope), credential.Version],
+        audit);
 
     private Task<bool> TryWriteWithAuditAsync(string fenceSql, IReadOnlyList<object?> parameters, AuditEntry audit) =>
         _write.TrySaveAsync(audit.Tenant.Value, fenceSql, parameters, [audit]);

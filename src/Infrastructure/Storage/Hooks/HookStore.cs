@@ -37,9 +37,7 @@ internal sealed class HookStore(DatabaseExecutor database) : RegistryStore<Store
     /// <inheritdoc/>
     protected override string ExtraColumns => ", i.secret";
 
-    /// <summary>
-    /// Saves or deletes one hook. The hook's own version is the fence, because servers of earlier releases check only that version.
-    /// </summary>
+    /// <summary>Saves or deletes one hook. The hook's own version is the fence.</summary>
     public override Task<bool> SaveAsync(RegistryChange<StoredHook> change)
     {
         var tenant = change.Tenant.Value;

@@ -11,9 +11,7 @@ namespace Cavra.Actors.Storage.Hosts;
 /// <summary>Reads the per-host step history that session commits write.</summary>
 internal sealed class HostHistoryStore(DatabaseExecutor database) : IHostHistoryReader
 {
-    // An earlier release writes only the detail, also when it updates a newer row.
-    private const string RollbackFailed =
-        $"((h.rollback_failed AND h.state <> 'rolled_back') OR h.detail LIKE '{PhraseFallback.RollbackFailed}%') IS TRUE";
+    private const string RollbackFailed = "h.rollback_failed IS TRUE";
 
     private const string Columns = $"""
         h.session_id, s.ticket_id, s.runbook_id, s.requested_by, s.environment, h.step_number, t.name, h.attempt, h.at, h.state, h.outcome, h.reason,

@@ -17,32 +17,32 @@ namespace Cavra.Actors.Storage.Schedules;
 public sealed class ScheduleStore : IScheduleStore, IScheduleReader
 {
     private const string SelectByNameSql = """
-        SELECT schedule, decided_at, starting_for, runs, version, either_day_of, is_ticket_accepted, repeat_through
+        SELECT schedule, decided_at, starting_for, runs, version, is_ticket_accepted, repeat_through
         FROM schedules WHERE tenant_id = $1 AND name = $2
         """;
 
     private const string SelectActiveSql = """
-        SELECT schedule, decided_at, starting_for, tenant_id, version, either_day_of, is_ticket_accepted FROM schedules
+        SELECT schedule, decided_at, starting_for, tenant_id, version, is_ticket_accepted FROM schedules
         WHERE schedule -> 'paused' IS NULL OR json_typeof(schedule -> 'paused') = 'null'
         """;
 
     private const string InsertSql = """
-        INSERT INTO schedules (tenant_id, name, version, schedule, decided_at, starting_for, runs, either_day_of)
-        SELECT $1, $2, $4, $5::json, $6, $7::timestamptz, $8::json, $9::text
-        WHERE $3 = 0 AND (SELECT count(*) FROM schedules WHERE tenant_id = $1) < $10
+        INSERT INTO schedules (tenant_id, name, version, schedule, decided_at, starting_for, runs)
+        SELECT $1, $2, $4, $5::json, $6, $7::timestamptz, $8::json
+        WHERE $3 = 0 AND (SELECT count(*) FROM schedules WHERE tenant_id = $1) < $9
         ON CONFLICT DO NOTHING RETURNING 1
         """;
 
     private const string UpdateSql = """
         UPDATE schedules SET version = $4, schedule = $5::json, decided_at = $6, starting_for = $7::timestamptz, runs = $8::json,
-            either_day_of = $9::text, is_ticket_accepted = is_ticket_accepted AND schedule ->> 'runbook_id' = $5::json ->> 'runbook_id',
-            repeat_through = $10::timestamptz
+            is_ticket_accepted = is_ticket_accepted AND schedule ->> 'runbook_id' = $5::json ->> 'runbook_id',
+            repeat_through = $9::timestamptz
         WHERE tenant_id = $1 AND name = $2 AND version = $3 RETURNING 1
         """;
 
     // Joins the sessions table for the run's state, because a schedule is not notified when its run finishes.
     private const string SelectSchedulesSql = """
-        SELECT s.schedule, e.state, s.either_day_of, s.is_ticket_accepted FROM schedules s
+        SELECT s.schedule, e.state, s.is_ticket_accepted FROM schedules s
         LEFT JOIN execution_sessions e ON e.tenant_id = s.tenant_id AND e.session_id = (s.schedule -> 'last_run' ->> 'session_id')::bigint
         WHERE s.tenant_id = $1 AND ($2::text IS NULL OR s.name = $2) ORDER BY s.name
         """;
@@ -76,7 +76,7 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
             ? new StoredSchedule(
                 tenant, ReadSchedule(rows, 5), rows.GetTimestampOrNull(1)!.Value, rows.GetTimestampOrNull(2),
                 FromJson<ImmutableArray<ScheduleRun>>(rows.GetString(3)), rows.GetInt64(4))
-            { RepeatThrough = rows.GetTimestampOrNull(7) }
+            { RepeatThrough = rows.GetTimestampOrNull(6) }
             : null);
 
     /// <inheritdoc/>
@@ -93,7 +93,6 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
             schedule.Tenant.Value, schedule.Schedule.Name, expectedVersion, schedule.RowVersion, ToJson(schedule.Schedule),
             schedule.ProcessedThrough.UtcDateTime,
             schedule.StartingOccurrence?.UtcDateTime, ToJson(schedule.History),
-            schedule.Schedule.CronDays == CronDays.Either ? schedule.Schedule.Cron : null,
         ];
         parameters.Add(expectedVersion == 0 ? Schedule.MaxPerTenant : schedule.RepeatThrough?.UtcDateTime);
         return _write.ExecuteWriteAsync(schedule.Tenant.Value, expectedVersion == 0 ? InsertSql : UpdateSql, parameters, audit, outbox);
@@ -162,12 +161,10 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
     private Task<SessionId?> QuerySessionIdAsync(NpgsqlBatchCommand command) => _database.QueryAsSystemAsync(
         command, async (rows, token) => await rows.ReadAsync(token) ? new SessionId(rows.GetInt64(0)) : (SessionId?)null);
 
-    // Older servers omit the cron day-matching mode from the JSON but leave the `either_day_of` column unchanged, so restore the mode from
-    // that column.
-    private static Schedule ReadSchedule(NpgsqlDataReader rows, int eitherDayColumn)
+    // A schedule that was stored without `cron_days` requires both day fields to match.
+    private static Schedule ReadSchedule(NpgsqlDataReader rows, int ticketColumn)
     {
-        var schedule = FromJson<Schedule>(rows.GetString(0)) with { IsTicketAccepted = rows.GetBoolean(eitherDayColumn + 1) };
-        if (schedule.Cron is { } cron && rows.GetStringOrNull(eitherDayColumn) == cron) schedule = schedule with { CronDays = CronDays.Either };
+        var schedule = FromJson<Schedule>(rows.GetString(0)) with { IsTicketAccepted = rows.GetBoolean(ticketColumn) };
         return ScheduleRules.ApplyCronDaysDefault(schedule, schedule);
     }
 

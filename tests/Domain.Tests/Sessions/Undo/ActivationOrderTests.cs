@@ -1,6 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Undo;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Tests.Sessions.Undo;
@@ -59,7 +58,7 @@ public class ActivationOrderTests
     {
         var run = Complete(job);
 
-        var outline = new UndoOutline(ListReversible(run).FindAll(change => !change.IsWritten), [run], leftOut: [], FormatLevel.Newest);
+        var outline = new UndoOutline(ListReversible(run).FindAll(change => !change.IsWritten), [run], leftOut: []);
 
         FormatNames(outline.BuildParts(hasUnappliedRestore: false).SelectMany(part => part.Steps)).ShouldBe(expected);
         FormatNames(outline.SelectLaterChanges(ListChanges(run)).Select(change => change.Step)).ShouldBe(named);
@@ -73,7 +72,7 @@ public class ActivationOrderTests
     {
         var run = Complete(job);
 
-        var parts = new UndoOutline(ListReversible(run), [run], leftOut: [], FormatLevel.Newest).BuildParts(hasUnappliedRestore);
+        var parts = new UndoOutline(ListReversible(run), [run], leftOut: []).BuildParts(hasUnappliedRestore);
 
         parts.Any(part => part.Undo.IsSelfContained).ShouldBe(expected);
     }

@@ -139,7 +139,7 @@ public class SessionGrainFaultTests
         await using var host = await StartAsync();
         var command = await host.RunToFirstCommandAsync(Steps(1));
         host.Journal.IsDown = true;
-        await host.Session.OnWorkerConnectionChangedAsync(WorkerA, command.AssignmentId, lost: true);
+        await host.Session.OnWorkerLostAsync(WorkerA, command.AssignmentId, isSilent: false);
         await host.Session.ExecuteCommandAsync(new PauseSession("x") { Actor = Operator });
         host.Journal.IsDown = false;
 

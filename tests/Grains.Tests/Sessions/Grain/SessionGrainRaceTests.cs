@@ -101,7 +101,7 @@ public class SessionGrainRaceTests
             {
                 var command = await host.RunToFirstCommandAsync(Steps(1));
                 await Task.WhenAll(
-                    YieldThenCallAsync(() => host.Session.OnWorkerConnectionChangedAsync(WorkerA, command.AssignmentId, lost: true)),
+                    YieldThenCallAsync(() => host.Session.OnWorkerLostAsync(WorkerA, command.AssignmentId, isSilent: false)),
                     YieldThenCallAsync(() => host.ReportFramesAsync(CreateStartedFrame(command), CreateResultFrame(command))),
                     YieldThenCallAsync(() => host.Session.ExecuteCommandAsync(new PauseSession("x") { Actor = Operator })));
                 await host.Session.ExplainWaitAsync();

@@ -141,7 +141,7 @@ public class SessionGrainSideEffectTests
         await host.SubmitNewSessionAsync(Steps(1));
         var assignment = AssignmentId.ForSession(TestSessionId, 1);
 
-        await host.Session.OnWorkerConnectionChangedAsync(WorkerA, assignment, lost: false);
+        await host.Session.OnWorkerReconnectedAsync(WorkerA, assignment, release: null);
         await host.Session.ReconcileWorkerSlotAsync(WorkerA, assignment);
 
         (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Queued);
@@ -219,7 +219,7 @@ public class SessionGrainSideEffectTests
         await using var host = await StartAsync();
         await host.RunToFirstCommandAsync(Steps(1));
         await using var other = await StartAsync(journal: host.Journal);
-        await other.Session.OnWorkerConnectionChangedAsync(WorkerA, AssignmentId.ForSession(TestSessionId, 1), lost: true);
+        await other.Session.OnWorkerLostAsync(WorkerA, AssignmentId.ForSession(TestSessionId, 1), isSilent: false);
         await other.Session.ExecuteCommandAsync(new GiveDirective(DirectiveKind.Retry, "x") { Actor = Operator });
         var assign = await other.StandIns.WaitForNextFrameAsync<AssignFrame>();
         assign.Attempt.ShouldBe(2);
@@ -236,7 +236,7 @@ public class SessionGrainSideEffectTests
         await other.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator });
         var commandCount = host.StandIns.SentFrames.Count(f => f is CommandFrame);
 
-        await host.Session.OnWorkerConnectionChangedAsync(WorkerA, command.AssignmentId, lost: false);
+        await host.Session.OnWorkerReconnectedAsync(WorkerA, command.AssignmentId, release: null);
         await host.StandIns.WaitForCallAsync("release asg-7-1");
 
         host.StandIns.SentFrames.Count(f => f is CommandFrame).ShouldBe(commandCount);

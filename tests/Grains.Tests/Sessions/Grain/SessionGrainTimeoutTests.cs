@@ -259,7 +259,7 @@ public class SessionGrainTimeoutTests
         await host.SubmitNewSessionAsync(Steps(1));
         host.StandIns.IsChannelOpen = true;
 
-        await host.Session.OnWorkerConnectionChangedAsync(WorkerA, Cavra.Actors.Identity.AssignmentId.ForSession(TestSessionId, 1), lost: false);
+        await host.Session.OnWorkerReconnectedAsync(WorkerA, Cavra.Actors.Identity.AssignmentId.ForSession(TestSessionId, 1), release: null);
 
         (await host.StandIns.WaitForNextFrameAsync<AssignFrame>()).AssignmentId.Value.ShouldBe("asg-7-1");
     }
@@ -270,7 +270,7 @@ public class SessionGrainTimeoutTests
         await using var host = await StartAsync();
         var command = await host.RunToFirstCommandAsync(Steps(1));
 
-        await host.Session.OnWorkerConnectionChangedAsync(WorkerA, command.AssignmentId, lost: true);
+        await host.Session.OnWorkerLostAsync(WorkerA, command.AssignmentId, isSilent: false);
         await host.Journal.WaitForEventTypeAsync(TestSessionId, EventTypes.SessionPaused);
 
         (await host.StandIns.WaitForNextFrameAsync<CancelFrame>()).AssignmentId.ShouldBe(command.AssignmentId);

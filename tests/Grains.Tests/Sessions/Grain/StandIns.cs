@@ -81,28 +81,28 @@ internal sealed class WorkerStandIn(SessionStandInState standIns) : Grain, IAgen
 {
     private readonly HashSet<AssignmentId> _waiting = [];
 
-    public async Task<bool> UpdateAssignmentAsync(AssignmentUpdate update)
+    public Task<bool> UpdateAssignmentAsync(AssignmentUpdate update)
     {
         var isSent = true;
         foreach (var frame in update.Frames)
-            isSent &= await DeliverFrameAsync(frame);
+            isSent &= TrySendFrame(frame);
         if (update.AwaitsPeople ? _waiting.Add(update.AssignmentId) : _waiting.Remove(update.AssignmentId))
-            await MarkWaitingAsync(update.AssignmentId, update.AwaitsPeople);
-        return isSent;
+            standIns.RecordCall($"{(update.AwaitsPeople ? "waits" : "goes on")} {update.AssignmentId}");
+        return Task.FromResult(isSent);
     }
 
-    public async Task EndAssignmentAsync(CancelFrame finalFrame)
+    public Task EndAssignmentAsync(CancelFrame finalFrame)
     {
-        await DeliverFrameAsync(finalFrame);
-        await ReleaseSlotAsync(finalFrame.AssignmentId);
+        TrySendFrame(finalFrame);
+        return ReleaseSlotAsync(finalFrame.AssignmentId);
     }
 
-    public Task<bool> DeliverFrameAsync(SessionFrame frame)
+    private bool TrySendFrame(SessionFrame frame)
     {
-        if (!standIns.IsChannelOpen) return Task.FromResult(false);
+        if (!standIns.IsChannelOpen) return false;
         standIns.SentFrames.Enqueue(frame);
         standIns.OutgoingFrames.Writer.TryWrite(frame);
-        return Task.FromResult(true);
+        return true;
     }
 
     public Task ReleaseSlotAsync(AssignmentId assignment)
@@ -114,14 +114,6 @@ internal sealed class WorkerStandIn(SessionStandInState standIns) : Grain, IAgen
     public Task ConfirmAssignmentAsync(SessionId session, AssignmentId assignment)
     {
         standIns.RecordCall($"keep {assignment}");
-        return Task.CompletedTask;
-    }
-
-    public Task MarkRunningAsync(AssignmentId assignment, bool running) => Task.CompletedTask;
-
-    public Task MarkWaitingAsync(AssignmentId assignment, bool waiting)
-    {
-        standIns.RecordCall($"{(waiting ? "waits" : "goes on")} {assignment}");
         return Task.CompletedTask;
     }
 
@@ -151,6 +143,10 @@ internal sealed class WorkerStandIn(SessionStandInState standIns) : Grain, IAgen
     public Task<WorkerReply> DrainAsync(Actor actor, string reason) => throw new NotSupportedException();
 
     public Task<WorkerReply> StopDrainingAsync(Actor actor, string reason) => throw new NotSupportedException();
+
+    public Task<WorkerReply> KeepDrainedAsync(Actor actor, string reason) => throw new NotSupportedException();
+
+    public Task<WorkerReply> RemoveWorkerAsync(Actor actor, string reason) => throw new NotSupportedException();
 
     public Task<WorkerReply> UnregisterAsync() => throw new NotSupportedException();
 }

@@ -9,7 +9,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 /// Buffers one session's most recent events for all readers on this server. The buffer holds consecutive events up to the latest known ID
 /// and is cleared after a gap. Readers load older events from the database.
 /// </summary>
-internal sealed class SessionFeed(SessionHead head) : ISessionFollower
+internal sealed class SessionFeed(SessionHead head)
 {
     private const int MaxEvents = 1024;
     private const int MaxBytes = 1 << 20;
@@ -31,9 +31,6 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
 
     /// <summary>The feed's registration with its session, or null until the feed registers through the inbox stream.</summary>
     public RunFollower? Follower { get; set; }
-
-    /// <summary>The feed's grain observer reference, or null if the feed has never registered as an observer.</summary>
-    public ISessionFollower? ObserverReference { get; set; }
 
     /// <summary>Completes when the feed has loaded the session's latest event ID.</summary>
     public TaskCompletionSource<bool> Initialized { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -62,12 +59,6 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
     {
         if (!update.Events.IsEmpty) PublishEvents(update.Events);
         AdvanceToEvent(update.LastEventId);
-    }
-
-    Task ISessionFollower.OnEventsCommittedAsync(SessionNews update)
-    {
-        ApplyUpdate(update);
-        return Task.CompletedTask;
     }
 
     /// <summary>

@@ -1,6 +1,5 @@
 using Cavra.Actors.ApiHost.Endpoints.Changes;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Streams;
 
@@ -19,21 +18,17 @@ internal sealed partial class SessionFeedService : BackgroundService
     private readonly Dictionary<SessionId, SessionFeed> _feeds = [];
     private readonly MissedMessageTracker _misses = new();
     private readonly SessionInbox _inbox;
-    private readonly SessionObserverRegistry _observers;
     private readonly IClusterClient _cluster;
-    private readonly IClusterFormat _format;
     private readonly ISessionReader _reader;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private long _lastFeedNumber;
 
     public SessionFeedService(
-        IEventSubscriber subscriber, IClusterClient cluster, IClusterFormat format, ISessionReader reader, TimeProvider time,
-        ILogger<SessionFeedService> logger)
+        IEventSubscriber subscriber, IClusterClient cluster, ISessionReader reader, TimeProvider time, ILogger<SessionFeedService> logger)
     {
-        (_cluster, _format, _reader, _time, _logger) = (cluster, format, reader, time, logger);
+        (_cluster, _reader, _time, _logger) = (cluster, reader, time, logger);
         _inbox = new(subscriber, DeliverUpdate, time);
-        _observers = new(cluster);
     }
 
     /// <summary>Subscribes to a session's feed, which signals all later events. Dispose the returned lease to unsubscribe.</summary>
@@ -77,7 +72,6 @@ internal sealed partial class SessionFeedService : BackgroundService
         {
             SessionFeed[] feeds;
             lock (_lock) feeds = [.. _feeds.Values];
-            _observers.ReleaseClosedObservers();
             // Not awaited: one silo that does not respond must not delay the other feeds.
             foreach (var feed in feeds) _ = RegisterFeedAsync(feed);
             var hasMissed = await ReconcileWithDatabaseAsync(
@@ -140,7 +134,7 @@ internal sealed partial class SessionFeedService : BackgroundService
         if (!feed.TryStartRegistration()) return;
         try
         {
-            await (_format.UsesStreams() ? RegisterThroughInboxAsync(feed) : _observers.RegisterFeedAsync(feed));
+            await RegisterThroughInboxAsync(feed);
         }
         catch (Exception e)
         {
@@ -173,7 +167,6 @@ internal sealed partial class SessionFeedService : BackgroundService
 
         try
         {
-            await _observers.UnregisterFeedAsync(feed);
             if (feed.Follower is { } follower) await GetSessionPublisher(feed).UnfollowAsync(follower);
         }
         catch (Exception e)

@@ -7,7 +7,6 @@ using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 
@@ -18,7 +17,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Hosts.Certificates;
 /// (docs/guides/hosts.md).
 /// </summary>
 internal sealed class HostCaEndpoints(
-    SshAuthorityService authorities, ISshCertificateSigner signer, IClusterFormat format, IAuditLog audit, TimeProvider time)
+    SshAuthorityService authorities, ISshCertificateSigner signer, IAuditLog audit, TimeProvider time)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -40,7 +39,7 @@ internal sealed class HostCaEndpoints(
                 ResponseType = typeof(HostCaAnswer),
                 Body = RequestBodyDoc.Empty,
                 BodyExample = "{}",
-                ErrorCodes = [ApiError.ClusterUpgrading, ApiError.CredentialStore],
+                ErrorCodes = [ApiError.CredentialStore],
             });
     }
 
@@ -54,12 +53,6 @@ internal sealed class HostCaEndpoints(
     {
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
         if (body is null || !await body.ValidateOrWriteProblemAsync(context)) return;
-        if (!format.Supports(FormatFeature.HostCertificates))
-        {
-            await ProblemResponseWriter.WriteAsync(context, ApiError.ClusterUpgrading,
-                "Some servers or workers still run an earlier release. Upgrade them first.");
-            return;
-        }
 
         if (signer != authorities)
         {

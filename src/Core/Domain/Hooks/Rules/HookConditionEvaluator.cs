@@ -28,7 +28,7 @@ internal sealed class HookConditionEvaluator
         if (error.Message is not null) return null;
         try
         {
-            // Compile the pattern alone, because `a)|(?:b` would escape the anchors. Earlier releases may have stored such a pattern.
+            // Compile the pattern alone, because `a)|(?:b` would escape the anchors. A stored rule can have such a pattern.
             if (!isStored && condition.Pattern is not null) _ = new Regex(condition.Pattern, RegexOptions.NonBacktracking, MatchTimeout);
             // Anchor with `\A` and `\z` to match the whole value; `$` also matches before a trailing newline.
             var pattern = condition.Pattern is { } text

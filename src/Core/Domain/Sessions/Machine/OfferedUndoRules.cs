@@ -19,7 +19,7 @@ internal static class OfferedUndoRules
         var progress = session.Steps[step.Number - 1];
         return FindFindings(session, step) switch
         {
-            // A worker of an earlier release saves nothing, and reports nothing.
+            // A step that ended without findings has saved nothing.
             null when progress is { Outcome: StepOutcome.Succeeded or StepOutcome.Failed, ActedBefore: false } => Reversal.None,
             { Loss: not null, HasSaved: false, Kept: null } when !progress.ActedBefore => Reversal.None,
             { Loss: not null } => Reversal.Partial,

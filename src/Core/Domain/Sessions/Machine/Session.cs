@@ -34,7 +34,7 @@ internal sealed record Session
     /// <summary>The runbook's input values.</summary>
     public GivenInputs? Inputs { get; init; }
 
-    /// <summary>Facts that policy evaluates in addition to the plan. Null for sessions created by earlier releases.</summary>
+    /// <summary>Facts that policy evaluates in addition to the plan. Null if none were recorded.</summary>
     public RunFacts? Facts { get; init; }
 
     /// <summary>The investigation or paused session that this session belongs to.</summary>

@@ -3,7 +3,6 @@ using Cavra.Actors.Dispatch;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Rules;
@@ -95,12 +94,6 @@ internal readonly record struct DecisionContext(
     /// <summary>Whether an external policy engine must evaluate commands whose values are resolved during the session.</summary>
     public bool HasExternalPolicy { get; init; }
 
-    /// <summary>The format level that every server and worker supports.</summary>
-    public int SharedFormatLevel { get; init; }
-
     /// <summary>The result of requesting the locks that the session had yielded, or null if they were not requested.</summary>
     public TargetReply? Reacquisition { get; init; }
-
-    /// <summary>Returns whether every server can replay the events of the <see cref="FormatFeature"/>.</summary>
-    public bool Supports(int feature) => SharedFormatLevel >= feature;
 }

@@ -1,6 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
@@ -38,9 +37,7 @@ internal static partial class SessionMachine
             AckBy = turn.Now + turn.Options.AckTimeout,
             StopsBetweenHosts = offer.StopsBetweenHosts,
             CanEstimate = offer.CanEstimate && session.Steps.Any(step => step.Estimate is not null),
-            Choice = turn.DecisionContext.Supports(FormatFeature.WorkerMoves) && WorkerMoveRules.CanMatter(session, offer.Choice)
-                ? offer.Choice
-                : null,
+            Choice = WorkerMoveRules.CanMatter(session, offer.Choice) ? offer.Choice : null,
             ContainerLimits = offer.ContainerLimits,
             WorkerRelease = HasPreviews(session) ? offer.Release : null,
         });

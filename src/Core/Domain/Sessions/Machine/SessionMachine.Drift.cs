@@ -1,6 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Hosts.Probes;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
@@ -13,7 +12,7 @@ internal static partial class SessionMachine
     /// <summary>Returns true if the next step must wait until a preview has been repeated.</summary>
     private static bool TryStartRecheck(SessionTurn turn, int next)
     {
-        if (!turn.DecisionContext.Supports(FormatFeature.PreviewRechecks) || RecheckRules.FindDue(turn.Session, next) is not { } due)
+        if (RecheckRules.FindDue(turn.Session, next) is not { } due)
             return false;
         turn.EmitEvent(CreateInspectionStarted(turn, due.Step) with { Recheck = due.Kind, WaitingStep = next });
         return true;

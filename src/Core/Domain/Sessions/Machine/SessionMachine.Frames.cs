@@ -3,7 +3,6 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
@@ -64,7 +63,7 @@ internal static partial class SessionMachine
 
     private static void EmitHostProgress(SessionTurn turn, RunKey key, long streamSeq, ImmutableArray<HostProgress> hosts)
     {
-        var reported = StepHostFold.FilterUnchangedReports(hosts, turn.DecisionContext).Select(StepHostFold.NormalizeReportedProgress);
+        var reported = StepHostFold.FilterUnchangedReports(hosts).Select(StepHostFold.NormalizeReportedProgress);
         hosts = [.. reported.Select(host => WorkerMoveRules.NameWorkers(turn.Session, AcceptEndOfFollow(turn.Session, host)))];
         turn.EmitEvent(new StepHosts { Step = key.Step, StreamSeq = streamSeq, Attempt = key.Attempt, IsRollback = key.IsRollback, Hosts = hosts });
     }
@@ -91,11 +90,6 @@ internal static partial class SessionMachine
         var execution = turn.Session.Run!;
         if (frame.LastStreamSeq > execution.LastStreamSeq)
             return SessionTurn.CreateRefusal(ApiError.OutOfOrder, $"output chunk {execution.LastStreamSeq + 1} is missing", execution.LastStreamSeq);
-        // A server of an earlier release would lock the whole cluster for the same events.
-        if (frame.Findings is { Namespaces.IsDefault: false } findings && !turn.DecisionContext.Supports(FormatFeature.NamespaceLocks))
-            frame = frame with { Findings = findings with { Namespaces = default } };
-        if (frame.Findings is { Sessions.IsDefault: false } && !turn.DecisionContext.Supports(FormatFeature.SqlSessionChecks))
-            frame = frame with { Findings = null };
         if (execution.IsInspection)
             return HandleInspectionResult(turn, frame);
         if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame.Hosts) is { } unknownHost)
@@ -174,7 +168,7 @@ internal static partial class SessionMachine
                     Redactions = frame.Redactions,
                     Detail = frame.Detail,
                     Reason = reason,
-                    IsUnchanged = verdict.IsUnchanged && turn.DecisionContext.Supports(FormatFeature.UnchangedSteps),
+                    IsUnchanged = verdict.IsUnchanged,
                     ShellChanges = shellChanges,
                     Unsaved = frame.Unsaved,
                     Findings = frame.Findings,
@@ -182,7 +176,7 @@ internal static partial class SessionMachine
                 : new StepCompleted
                 {
                     Outputs = frame.Outputs.IsDefaultOrEmpty ? default : frame.Outputs,
-                    IsPreviewComplete = turn.DecisionContext.Supports(FormatFeature.PreviewCompleteness) ? frame.IsPreviewComplete : null,
+                    IsPreviewComplete = frame.IsPreviewComplete,
                     Unsaved = frame.Unsaved,
                     Findings = frame.Findings,
                     ShellChanges = shellChanges,
@@ -330,7 +324,7 @@ internal static partial class SessionMachine
     {
         var session = turn.Session;
         var verdict = StepExecutionVerdict.FromResultFrame(result, session.Plan.Steps[key.Step - 1], key.IsRollback, session.Steps[key.Step - 1]);
-        var hosts = StepHostFold.FilterUnchangedReports(result.Hosts, turn.DecisionContext);
+        var hosts = StepHostFold.FilterUnchangedReports(result.Hosts);
         turn.EmitEvent(new WorkerRecovered
         {
             Step = key.Step,

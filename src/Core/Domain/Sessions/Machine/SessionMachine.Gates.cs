@@ -3,7 +3,6 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Loops;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -71,7 +70,7 @@ internal static partial class SessionMachine
             ExpiresAt = turn.Now + turn.Options.GetApprovalSla(session.Plan.Environment, CountExpiredApprovals(session, breached?.Id)),
             EscalatedFrom = breached?.Id,
             GrantExtension = GrantExtensionRules.FindOffer(session, steps, quorum, turn.DecisionContext),
-            GivesTargetsBack = turn.DecisionContext.Supports(FormatFeature.YieldedLocks) && session.HoldsTargets
+            GivesTargetsBack = session.HoldsTargets
                 && !SessionTargetRules.GetChangedTargets(session).IsSupersetOf(SessionTargetRules.GetAllLocks(session)),
         });
     }

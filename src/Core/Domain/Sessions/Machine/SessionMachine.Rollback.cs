@@ -1,5 +1,4 @@
 using Cavra.Actors.Domain.Sessions.Events;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Sessions;
@@ -193,7 +192,7 @@ internal static partial class SessionMachine
                 Redactions = frame.Redactions,
                 Detail = frame.Detail,
                 ConflictId = RollbackConflictRules.ReadId(turn.Session, frame),
-                HasCheckPassed = turn.DecisionContext.Supports(FormatFeature.RollbackChecks) ? frame.HasCheckPassed : null,
+                HasCheckPassed = frame.HasCheckPassed,
             }
         );
         if (TryFinishCancellation(turn, execution))

@@ -1,5 +1,4 @@
 using Cavra.Actors.Domain.Sessions.Events;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -52,7 +51,7 @@ internal static partial class SessionMachine
             Attempt = session.Steps[number - 1].Attempt,
             Targets = SessionTargetRules.GetAllLocks(session),
             WaitUntil = turn.Now + turn.Options.TargetWaitTimeout,
-            HeldBySession = turn.DecisionContext.Supports(FormatFeature.LockTakeovers) && !locks.IsEmpty ? locks[0].HeldBySession.Value : null,
+            HeldBySession = locks.IsEmpty ? null : locks[0].HeldBySession.Value,
             Detail = rules[0].Reason,
         });
     }

@@ -29,7 +29,7 @@ internal static class StepCheckRequestFactory
 
     private static ChangeRequest BuildChange(Session session, DecisionContext context)
     {
-        // The first releases recorded no facts. A condition on the unknown groups cannot be evaluated, so its requirement applies.
+        // Without recorded facts, a condition on the unknown groups cannot be evaluated, so its requirement applies.
         var facts = session.Facts
             ?? new() { Requester = session.Origin?.Source ?? SessionSource.Person, HostCount = 0, BlastRadius = BlastRadius.Low };
         var now = context.WallClockTime ?? context.Now;

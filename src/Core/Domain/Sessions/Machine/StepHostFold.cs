@@ -1,5 +1,4 @@
 using Cavra.Actors.Domain.Sessions.Events;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
@@ -78,16 +77,12 @@ internal static class StepHostFold
     public static bool AreAllUnchanged(ImmutableSortedDictionary<string, HostProgress> hosts) =>
         hosts.Values.Any(h => h.IsUnchanged) && hosts.Values.All(h => h.IsUnchanged || h.Outcome == StepOutcome.NotRun);
 
-    /// <summary>Keeps a report that a host is unchanged only if its command has failed and every server can replay the report.</summary>
-    public static ImmutableArray<HostProgress> FilterUnchangedReports(ImmutableArray<HostProgress> hosts, DecisionContext context)
+    /// <summary>Keeps a report that a host is unchanged only if its command has failed.</summary>
+    public static ImmutableArray<HostProgress> FilterUnchangedReports(ImmutableArray<HostProgress> hosts)
     {
         if (hosts.IsDefault || !hosts.Any(h => h.IsUnchanged))
             return hosts;
-        var canRecord = context.Supports(FormatFeature.UnchangedSteps);
-        return [.. hosts.Select(h => h with
-        {
-            IsUnchanged = canRecord && h is { IsUnchanged: true, State: StepState.Failed, Outcome: StepOutcome.Failed },
-        })];
+        return [.. hosts.Select(h => h with { IsUnchanged = h is { IsUnchanged: true, State: StepState.Failed, Outcome: StepOutcome.Failed } })];
     }
 
     public static List<string> GetUnstartedHosts(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>

@@ -20,7 +20,7 @@ internal static class WorkerLossMessages
         _ => "later reported failure",
     };
 
-    /// <summary>Returns the run's detail with a late outcome. Earlier releases named every step by its number.</summary>
+    /// <summary>Returns the run's detail with a late outcome. A stored detail names the step by its number or its label.</summary>
     internal static string? ReplaceUnknownOutcome(Session session, int number, string outcome)
     {
         foreach (var step in new[] { $"step {number}", session.Labels.Mention(number) })

@@ -32,8 +32,7 @@ internal sealed class RevivedChangeFinder(IReadOnlyList<Session> undos, IReadOnl
         .FirstOrDefault();
 
     /// <summary>The events tell whether both changes concern the same Kubernetes objects. For rows, only the worker can tell.</summary>
-    /// <param name="canListObjects">Whether every worker knows <see cref="PlannedUndo.SharedObjects"/>.</param>
-    public UndoPart AddEarlierUndo(UndoPart part, IEnumerable<RunChange> changes, bool canListObjects)
+    public UndoPart AddEarlierUndo(UndoPart part, IEnumerable<RunChange> changes)
     {
         if (part.IsWritten)
             return part;
@@ -49,7 +48,7 @@ internal sealed class RevivedChangeFinder(IReadOnlyList<Session> undos, IReadOnl
         if (related.Count == 0)
             return part;
 
-        ImmutableArray<string> objects = canListObjects && related.TrueForAll(entry => entry.Shared is not null)
+        ImmutableArray<string> objects = related.TrueForAll(entry => entry.Shared is not null)
             ? [.. related.SelectMany(entry => entry.Shared!).Distinct(StringComparer.Ordinal)]
             : default;
         return part with { Undo = part.Undo with { EarlierUndo = related[0].Undo, SharedObjects = objects } };

@@ -1,5 +1,4 @@
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 
@@ -12,20 +11,17 @@ internal sealed class UndoOutline
     private readonly List<RunChange> _reloads;
     private readonly List<LaterRestart> _restarts;
     private readonly HashSet<RunChange> _leftOut;
-    private readonly int _formatLevel;
 
     /// <param name="changes">The changes to reverse, newest first.</param>
     /// <param name="runs">The runs whose restarts and reloads the requester may repeat.</param>
     /// <param name="leftOut">The changes that the requester has left out. A restart among them is not repeated.</param>
-    public UndoOutline(List<RunChange> changes, List<Session> runs, HashSet<RunChange> leftOut, int formatLevel)
+    public UndoOutline(List<RunChange> changes, List<Session> runs, HashSet<RunChange> leftOut)
     {
-        var canRepeat = formatLevel >= FormatFeature.RestartsAfterUndo;
         _changes = changes;
         _leftOut = leftOut;
-        _formatLevel = formatLevel;
-        _reloads = canRepeat ? LaterReloadFinder.Find(changes, runs) : [];
+        _reloads = LaterReloadFinder.Find(changes, runs);
         _reloads.RemoveAll(leftOut.Contains);
-        _restarts = canRepeat ? LaterRestartFinder.Find(changes, runs).FindAll(restart => !_reloads.Contains(restart.Source)) : [];
+        _restarts = LaterRestartFinder.Find(changes, runs).FindAll(restart => !_reloads.Contains(restart.Source));
         _restarts.RemoveAll(restart => leftOut.Contains(restart.Source));
         Repeated = [.. _reloads, .. _restarts.Select(restart => restart.Source).Where(source => ReloadDetector.IsRepeatable(source.Step))];
     }
@@ -42,8 +38,7 @@ internal sealed class UndoOutline
         var changes = _changes.ToList();
         foreach (var reload in LaterReloadFinder.RemoveDuplicates(_reloads))
             changes.Insert(changes.FindIndex(reload.Follows), reload);
-        var canSkipRestarts = _formatLevel >= FormatFeature.SelfContainedUndo && !hasUnappliedRestore;
-        return UndoPartBuilder.Build(changes, _restarts, canExtend: _formatLevel >= FormatFeature.ExtendedUndo, canSkipRestarts);
+        return UndoPartBuilder.Build(changes, _restarts, canSkipRestarts: !hasUnappliedRestore);
     }
 
     /// <summary>Selects the changes that stay although they may have used what the undo reverses.</summary>

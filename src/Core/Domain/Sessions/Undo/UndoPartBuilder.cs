@@ -13,9 +13,8 @@ internal sealed class UndoPartBuilder
     private readonly Dictionary<Target, Group> _open = [];
 
     /// <param name="changes">The changes to reverse, newest first.</param>
-    /// <param name="canExtend">Whether all servers know <see cref="PlannedUndo.IsExtended"/> steps.</param>
     /// <param name="canSkipRestarts">Whether to set <see cref="PlannedUndo.IsSelfContained"/>.</param>
-    public static ImmutableArray<UndoPart> Build(List<RunChange> changes, List<LaterRestart> restarts, bool canExtend, bool canSkipRestarts)
+    public static ImmutableArray<UndoPart> Build(List<RunChange> changes, List<LaterRestart> restarts, bool canSkipRestarts)
     {
         var builder = new UndoPartBuilder();
         var sorted = UndoOrder.Sort(changes);
@@ -25,11 +24,10 @@ internal sealed class UndoPartBuilder
                 builder.AddChange(change, host, sorted.ElementAtOrDefault(index - 1));
         }
 
-        if (canExtend)
-            builder.AddRestarts(restarts);
+        builder.AddRestarts(restarts);
         var written = changes.FindAll(change => change.IsWritten);
         var ages = changes.Index().ToDictionary(entry => entry.Item, entry => entry.Index);
-        var alike = builder._groups.Select(group => (Group: group, Undo: CreateUndo(group, ages, canExtend)))
+        var alike = builder._groups.Select(group => (Group: group, Undo: CreateUndo(group, ages)))
             .Select(entry => entry with { Undo = entry.Undo with { IsSelfContained = canSkipRestarts && IsSelfContained(entry.Group, changes) } })
             .GroupBy(entry => FormatKey(entry.Group, entry.Undo), StringComparer.Ordinal);
         return [.. alike.Select(same => CreatePart([.. same.Select(entry => entry.Group)], same.First().Undo, written))];
@@ -82,7 +80,7 @@ internal sealed class UndoPartBuilder
         }
     }
 
-    private static PlannedUndo CreateUndo(Group group, Dictionary<RunChange, int> ages, bool canExtend)
+    private static PlannedUndo CreateUndo(Group group, Dictionary<RunChange, int> ages)
     {
         var runs = ListRuns(group.Changes.OrderBy(change => ages[change]), group.Target.Host);
         var newest = runs.FirstOrDefault() ?? new(group.Run.Id, HostChangeRules.GetRunKey(group.Run), [], []);
@@ -97,7 +95,7 @@ internal sealed class UndoPartBuilder
         {
             DeletesKept = isOffered ? [.. deletions.Select(change => change.SelectionId)] : default,
             Older = runs.Length > 1 ? runs[1..] : default,
-            Assumed = isKnownToHost || !canExtend ? default : ListRuns(before.OrderBy(change => ages[change]), group.Target.Host),
+            Assumed = isKnownToHost ? default : ListRuns(before.OrderBy(change => ages[change]), group.Target.Host),
             Restarts = group.Restarts.Count == 0 ? default : [.. group.Restarts.Select(restart => restart.Item).Distinct()],
         };
     }

@@ -31,7 +31,7 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
     public static DateTimeOffset GetDeadline(Session session) =>
         GetExpiry(session) ?? (session.CompletedAt ?? session.LastAt) + PlannedUndo.DefaultLifetime;
 
-    // Servers of earlier releases delete the saved objects when a run ends, and their plans have no lifetime.
+    // Without a lifetime, the saved objects were deleted when the run ended.
     public static bool IsAutomatic(PlannedStep step) => step is { Rollback: { Automatic: true, LifetimeSeconds: > 0 }, EnforceReadOnly: false };
 
     public static bool IsChange(PlannedStep step) => step switch

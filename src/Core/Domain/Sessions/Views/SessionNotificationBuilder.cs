@@ -15,9 +15,8 @@ internal static class SessionNotificationBuilder
 {
     /// <param name="before">The session before the turn, or null if the turn creates it.</param>
     /// <param name="reminderDelays">The delays of question reminders. The sender checks that the question is still open.</param>
-    /// <param name="canTrackWaits">Whether every server can send the notifications that depend on how long a wait lasts.</param>
     public static ImmutableArray<OutboxRow> BuildOutboxRows(
-        Session? before, Session after, IReadOnlyList<SessionEvent> events, ImmutableArray<TimeSpan> reminderDelays, bool canTrackWaits = true)
+        Session? before, Session after, IReadOnlyList<SessionEvent> events, ImmutableArray<TimeSpan> reminderDelays)
     {
         ImmutableArray<OutboxRow> rows = [];
         var resolved = before is null ? [] : GetResolvedEventTypes(before, after);
@@ -28,7 +27,7 @@ internal static class SessionNotificationBuilder
             seq++;
             if (sessionEvent is PolicyDecided decided) denial = decided.Verdict == Verdict.Deny ? decided : null;
             if (sessionEvent is SessionFailed && IsAdHocRead(after.Plan))
-                rows = rows.AddRange(BuildFailedReadRows(after, seq, sessionEvent, denial, canTrackWaits));
+                rows = rows.AddRange(BuildFailedReadRows(after, seq, sessionEvent, denial));
             else if (sessionEvent is EndingEvent)
                 rows = rows.Add(CreateRow(sessionEvent.Type, after, seq, sessionEvent, denial: denial) with { Resolves = resolved });
             else if (sessionEvent is WorkerLost lost && !lost.IsPlannedRelease())
@@ -37,14 +36,14 @@ internal static class SessionNotificationBuilder
                 rows = rows.AddRange(BuildPauseRows(after, seq, sessionEvent, denial, reminderDelays));
             else if (sessionEvent is PolicyDecided { WaitUntil: not null } && IsUnattended(after))
                 rows = rows.Add(CreateLockWaitRow(after, seq, sessionEvent));
-            else if (canTrackWaits && sessionEvent is SessionQueued or SessionAssignmentFailed && after.Placement.Kind == PlacementKind.Seeking)
+            else if (sessionEvent is SessionQueued or SessionAssignmentFailed && after.Placement.Kind == PlacementKind.Seeking)
                 rows = rows.Add(CreateRow(NotificationEventTypes.SessionQueued, after, seq, sessionEvent) with
                 {
                     DueAt = (WindowRules.GetScheduledTime(after) ?? sessionEvent.OccurredAt) + QueuedRunExplainer.NotificationDelay,
                 });
         }
 
-        if (!canTrackWaits || resolved.IsEmpty || after.Ended) return rows;
+        if (resolved.IsEmpty || after.Ended) return rows;
         var resolution = CreateRow(NotificationEventTypes.IncidentResolved, after, seq, events[^1]);
         return rows.Add(resolution with { Key = resolution.Key + ":resolved", Resolves = resolved });
     }
@@ -89,13 +88,13 @@ internal static class SessionNotificationBuilder
     private static bool IsAdHocRead(SessionPlan plan) =>
         plan.RunbookId == AdHocCommand.RunbookId && plan.Steps.All(step => step.IsProvenReadOnly || step.EnforceReadOnly);
 
-    private static IEnumerable<OutboxRow> BuildFailedReadRows(Session after, long seq, SessionEvent failed, PolicyDecided? denial, bool canResolve)
+    private static IEnumerable<OutboxRow> BuildFailedReadRows(Session after, long seq, SessionEvent failed, PolicyDecided? denial)
     {
         yield return CreateRow(failed.Type, after, seq, failed, denial: denial) with { IsFailedAdHocRead = true };
 
         var mayHaveIncident = after.Approvals.Any(approval => !approval.Request.Automatic)
             || after.LastAt - after.CreatedAt >= QueuedRunExplainer.NotificationDelay;
-        if (!canResolve || !mayHaveIncident) yield break;
+        if (!mayHaveIncident) yield break;
         var resolution = CreateRow(NotificationEventTypes.IncidentResolved, after, seq, failed);
         yield return resolution with
         {
