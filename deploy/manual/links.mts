@@ -2,7 +2,6 @@
 import { copyFileSync, mkdirSync, statSync } from 'node:fs'
 import { posix } from 'node:path'
 import type { MarkdownRenderer } from 'vitepress'
-import movedSections from './theme/moved-sections.json'
 
 const repository = process.env.CAVRA_HOME!
 const rootPages = ['CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md']
@@ -19,19 +18,13 @@ function findSitePath(file: string): string | undefined {
   return path
 }
 
-/** The changelog's entries keep their links when a section moves. */
-function followMove(link: string): string {
-  const target = (movedSections as Record<string, string>)[link.replace(/^docs\/(.*)\.md#/, '$1#')]
-  return target ? `docs/${target.replace('#', '.md#')}` : link
-}
-
 export function rewriteLinks(markdown: MarkdownRenderer): void {
   markdown.core.ruler.push('repository-links', ({ tokens, env }): void => {
     const page: string = env.relativePath ?? ''
     const folder = rootPages.includes(page) ? '.' : posix.join('docs', posix.dirname(page))
     for (const inline of tokens.map((token) => token.children ?? [])) {
       for (const [index, token] of inline.entries()) {
-        const [target, anchor] = followMove(token.attrGet('href') ?? '').split('#')
+        const [target, anchor] = (token.attrGet('href') ?? '').split('#')
         if (token.type !== 'link_open' || !target || /^[a-z]+:/.test(target)) continue
         const path = findSitePath(posix.join(folder, target))
         if (path) {

@@ -41,10 +41,7 @@ public sealed class ManualMiddlewareTests : IDisposable
     [Theory]
     [InlineData("/docs", "/docs/")]
     [InlineData("/docs/README.md", "/docs/")]
-    [InlineData("/docs/guides/incidents.html", "/docs/reference/alerts.html")]
-    [InlineData("/docs/guides/database.html", "/docs/reference/postgresql-and-backups.html")]
     [InlineData("/docs/guides/hosts.md", "/docs/guides/hosts.html")]
-    [InlineData("/docs/guides/small-teams.html", "/docs/guides/who-approves.html")]
     public async Task GetPage_PathInRepository_RedirectsToSite(string path, string location) =>
         (await GetAsync(path)).Response.Headers.Location.ToString().ShouldBe(location);
 

@@ -20,11 +20,10 @@ public sealed partial class DocumentedCommandTests
             foreach (var command in ExtractCommands(page).Distinct(StringComparer.Ordinal))
             {
                 commandCount++;
-                // Replace placeholders with a number so that numeric arguments parse. Drop `--orleans`, which the script handles for `up`.
+                // Replace placeholders with a number so that numeric arguments parse.
                 var arguments = CommandLineParser
                     .SplitCommandLine(command)
                     .Skip(1)
-                    .Where(w => w != "--orleans")
                     .Select(w => w is "ID" or "RUN" or "$RUN" or "N" ? "1" : w)
                     .ToArray();
                 var result = CliApplication.Parse(root, arguments);

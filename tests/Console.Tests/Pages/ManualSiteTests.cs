@@ -22,11 +22,11 @@ public sealed partial class ManualSiteTests(ChromiumFixture browser)
         await using var person = await browser.OpenContextAsync(site);
         var page = person.Page;
 
-        await page.GotoAsync("guides/hosts.md#edit-a-file", new() { WaitUntil = WaitUntilState.Commit });
+        await page.GotoAsync("guides/files.md#edit-a-file", new() { WaitUntil = WaitUntilState.Commit });
         await page.Locator("#edit-a-file").WaitForAsync();
         page.Url.ShouldBe(site + "guides/files.html#edit-a-file");
 
-        (await page.GotoAsync("guides/inputs.md"))!.Status.ShouldBe(200, "./cavra test builds the site");
+        (await page.GotoAsync("guides/writing-runbooks.md"))!.Status.ShouldBe(200, "./cavra test builds the site");
         (await page.Locator("main").InnerTextAsync()).ShouldContain("{{inputs.");
         // The theme is applied by a script, so this waits until the page handles clicks.
         await page.Locator(".VPNavBarAppearance [role=switch][title*=theme]").WaitForAsync();

@@ -5,8 +5,6 @@ namespace Cavra.Actors.Contracts.Architecture;
 /// <summary>Checks that the tests named in the guides exist and that links resolve.</summary>
 public partial class GuideTests
 {
-    private static string ChangelogPath => Path.Combine(SourceTree.Root, "CHANGELOG.md");
-
     [Fact]
     public void SecurityGuide_EveryThreat_NamesExistingTests()
     {
@@ -30,7 +28,6 @@ public partial class GuideTests
     [Fact]
     public void Docs_RelativeLinks_Resolve()
     {
-        var moved = ReadMovedSections();
         var brokenLinks = new List<string>();
         foreach (
             var page in Directory
@@ -45,25 +42,12 @@ public partial class GuideTests
                     .Where(l => !l.Contains("://", StringComparison.Ordinal) && !l.EndsWith(".png", StringComparison.Ordinal))
             )
             {
-                // The changelog's entries keep their links when a section moves.
-                if (!LinkExists(page, page == ChangelogPath ? moved.GetValueOrDefault(link, link) : link))
+                if (!LinkExists(page, link))
                     brokenLinks.Add($"{Path.GetRelativePath(SourceTree.Root, page)}: {link}");
             }
         }
 
         brokenLinks.ShouldBeEmpty();
-    }
-
-    [Fact]
-    public void MovedSections_EveryRedirect_LeadsFromMissingToExistingHeading() =>
-        ReadMovedSections().ShouldAllBe(move => !LinkExists(ChangelogPath, move.Key) && LinkExists(ChangelogPath, move.Value));
-
-    private static Dictionary<string, string> ReadMovedSections()
-    {
-        using var moves = JsonDocument.Parse(File.ReadAllText(Path.Combine(SourceTree.Root, "deploy/manual/theme/moved-sections.json")));
-        return moves.RootElement.EnumerateObject().ToDictionary(m => ToLink(m.Name), m => ToLink(m.Value.GetString()!), StringComparer.Ordinal);
-
-        static string ToLink(string section) => "docs/" + section.Replace("#", ".md#", StringComparison.Ordinal);
     }
 
     private static bool LinkExists(string page, string link)

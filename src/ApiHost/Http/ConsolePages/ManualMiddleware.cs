@@ -55,7 +55,6 @@ internal sealed class ManualMiddleware(RequestDelegate next, string folder, stri
             return RedirectAsync(context, "");
 
         var name = rest.Value == "/" ? "index.html" : rest.Value[1..];
-        if (MovedManualPages.NewPages.TryGetValue(Path.ChangeExtension(name, null), out var moved)) return RedirectAsync(context, moved + ".html");
         if (FileNameRegex.IsMatch(name) && File.Exists(Path.Combine(folder, name)))
         {
             // Messages and alerts cite pages by their path in the repository.
