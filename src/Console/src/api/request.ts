@@ -78,11 +78,7 @@ async function send(request: Request, keepsGrants = true): Promise<Response> {
     const problem = new Problem(answer.status, await answer.json().then((b: unknown) => b as Record<string, unknown>, () => ({})))
     if (problem.code === 'grant_would_end' && confirm(`${problem.message} Save it anyway?`)) return send(request, false)
     if (problem.code === 'confirmation_required') location.assign(String(problem.body['confirmation_url']))
-    const url = new URL(request.url)
-    if (request.method !== 'GET' || !problem.errors['view'] || !url.searchParams.has('view')) throw problem
-    // During a rolling upgrade, the request can reach a server that has only the full form.
-    url.searchParams.delete('view')
-    return send(new Request(url, { headers, signal }))
+    throw problem
   }
 }
 

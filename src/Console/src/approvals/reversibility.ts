@@ -28,7 +28,7 @@ export const relabelRollback = (look: StateLook, { effect }: StepWithEffect): St
   look === stepLooks['rolled_back'] && effect?.reversal === 'state' ? { ...look, word: 'State restored' } : look
 
 export function getReversibility({ effect }: StepWithEffect): Reversibility {
-  // During an upgrade, a response can come from an older or newer server.
+  // A page that stays open during an upgrade can receive a value that it does not know.
   if (!effect || !(effect.reversal in reversibilityLooks)) return 'unknown'
   if (effect.destroys_data) return 'destroys'
   return effect.action === 'unknown' && effect.reversal === 'none' ? 'unknown' : effect.reversal

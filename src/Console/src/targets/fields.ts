@@ -71,7 +71,7 @@ function parseEntry(line: string): [string, string] {
   return [key.trim(), value.join('=').trim()]
 }
 
-/** Returns undefined for a default, which a server of the previous release may not know. The API reports malformed values. */
+/** Returns undefined for a default, which the server applies. The API reports malformed values. */
 function parseValue(field: FormField, text: string): unknown {
   const trimmed = text.trim()
   switch (field.type) {

@@ -62,8 +62,8 @@ export function actionsOf(session: Session, run: Commands): RunActions {
   return { next: isRollout ? pauseRollout(id, run, hosts) : pause(session, run), rest: [...stop, ...undo, cancel] }
 }
 
-/** What the run accepts beside its end. A host of the last release does not say it, and refuses what does not fit. */
-const directivesOf = (session: Session): Directive[] => (session.directives ?? [{ directive: 'resume', effect: 'continue the run', steps: [] }]).filter((d) => d.directive !== 'cancel')
+/** What the run accepts beside its end. */
+const directivesOf = (session: Session): Directive[] => (session.directives ?? []).filter((d) => d.directive !== 'cancel')
 
 function addTakeoverWarning(action: RunAction, { takeover_warning: warning }: Session): RunAction {
   if (!warning) return action
