@@ -29,3 +29,6 @@ internal sealed class ApiUnreachableException(string message) : CliFailureExcept
 
 /// <summary>Thrown when the outcome of an API request is unknown. The request may have been applied, or may still be applied.</summary>
 internal sealed class UnknownOutcomeException(string message) : CliFailureException(message);
+
+/// <summary>Thrown when the server has an older data format than this CLI. The request changed nothing.</summary>
+internal sealed class ServerTooOldException(string message) : CliFailureException(message);

@@ -3,16 +3,21 @@ using Cavra.Actors.ApiHost.Endpoints.Changes;
 using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Evidence.Signing;
+using Cavra.Actors.Installation.Runtime;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
 
 /// <summary>
-/// The outermost middleware. Adds <c>traceparent</c> to every response, and converts exceptions and error responses without a body to
-/// problem details. The message of an unexpected exception is never sent to the client.
+/// The outermost middleware. Adds <c>traceparent</c> and the version headers to every response, and converts exceptions and error responses
+/// without a body to problem details. The message of an unexpected exception is never sent to the client.
 /// </summary>
 internal sealed partial class ProblemDetailsMiddleware(RequestDelegate next, ApiServerMetrics metrics, ILogger<ProblemDetailsMiddleware> logger)
 {
+    private static readonly string Version = ProductVersion.Number;
+    private static readonly string Format = FormatLevel.Newest.ToString(CultureInfo.InvariantCulture);
+
     /// <summary>Processes the request and records its response metrics. A WebSocket is counted when it closes.</summary>
     public async Task InvokeAsync(HttpContext context)
     {
@@ -31,6 +36,7 @@ internal sealed partial class ProblemDetailsMiddleware(RequestDelegate next, Api
     private async Task InvokeWithErrorHandlingAsync(HttpContext context)
     {
         context.Response.Headers.TraceParent = RequestTrace.GetOrCreate(context).Traceparent;
+        AddVersionHeaders(context.Response);
         try
         {
             await next(context);
@@ -63,6 +69,12 @@ internal sealed partial class ProblemDetailsMiddleware(RequestDelegate next, Api
         }
     }
 
+    private static void AddVersionHeaders(HttpResponse response)
+    {
+        response.Headers[ServerVersionHeaders.Version] = Version;
+        response.Headers[ServerVersionHeaders.Format] = Format;
+    }
+
     private static async Task WriteProblemOrAbortAsync(HttpContext context, ApiError code, string detail)
     {
         if (context.Response.HasStarted)
@@ -74,6 +86,7 @@ internal sealed partial class ProblemDetailsMiddleware(RequestDelegate next, Api
         var trace = context.Response.Headers.TraceParent;
         context.Response.Clear();
         context.Response.Headers.TraceParent = trace;
+        AddVersionHeaders(context.Response);
         await ProblemResponseWriter.WriteAsync(context, code, detail);
     }
 

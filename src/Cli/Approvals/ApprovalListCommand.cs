@@ -32,7 +32,7 @@ internal static class ApprovalListCommand
             // A request that is printed in full must name every host.
             var page = await (runId is not null ? GetRequestsForRunAsync(call, runId.Value, call.GetValue(state)!)
                 : call.Printer.IsJson || call.GetValue(verbose) ? GetPageAsync(null)
-                : BriefResponseReader.GetAsync(GetPageAsync));
+                : GetPageAsync(BriefResponseReader.View));
             if (call.Printer.TryPrintJson(page)) return ExitCodes.Ok;
             await call.LoadNamesAsync();
             var requests = page.Items.ToList();
@@ -59,9 +59,7 @@ internal static class ApprovalListCommand
         var started = time.GetTimestamp();
         while (true)
         {
-            var all = await call.Client.Approvals.GetAllAsync(new() { State = state, SessionId = runId }, call.CancellationToken);
-            // Earlier servers ignore the filter.
-            var page = ApprovalItemPage.FromItems(all.Items.Where(request => request.SessionId == runId));
+            var page = await call.Client.Approvals.GetAllAsync(new() { State = state, SessionId = runId }, call.CancellationToken);
             if (page.Items.Count > 0 || state == "decided" || time.GetElapsedTime(started) > ListingTimeout || !await IsWaitingAsync(call, runId))
                 return page;
             await Task.Delay(PollInterval, time, call.CancellationToken);

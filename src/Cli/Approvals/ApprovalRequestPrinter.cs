@@ -26,15 +26,8 @@ internal static partial class ApprovalRequestPrinter
         var period = approval.GrantScope.Exists ? "[1h of reads] " : null;
         var restored = approval.RestoreWarning.Length > 0 ? "[restored: may have run] " : "";
         var rejected = approval.Recap.Objections.Count > 0 ? "[rejected before] " : "";
-        return rejected + restored + (period ?? FormatEffects(approval)) + introduction + firstCommand;
-    }
-
-    /// <summary>An earlier server sends no labels, so its effects are listed from the steps.</summary>
-    private static string FormatEffects(ApprovalItem approval)
-    {
-        if (approval.Recap.EffectLabel is { Length: > 0 } summary) return $"[{summary}] ";
-        var effects = approval.Steps.Select(step => new PreviewStep(step.Json).ReadEffect()).ToList();
-        return effects.Count == 0 ? "" : $"[{string.Join(", ", Sessions.StepEffect.ListLabels(effects))}] ";
+        var effect = approval.Recap.EffectLabel is { Length: > 0 } label ? $"[{label}] " : "";
+        return rejected + restored + (period ?? effect) + introduction + firstCommand;
     }
 
     internal static string FormatSteps(ApprovalItem approval) => ApiTextFormatter.FormatStepRanges(approval.StepNumbers, approval.Covers);
@@ -147,7 +140,7 @@ internal static partial class ApprovalRequestPrinter
     private static async Task PrintCommandsAsync(ApiCommandContext call, ApprovalItem approval)
     {
         var printer = call.Printer;
-        // A step that is repeated for other hosts has one detail sheet that covers all of them. Approvals from older releases have no
+        // A step that is repeated for other hosts has one detail sheet that covers all of them. A stored request can have no
         // sheets. A sheet has a subset of the fields of a previewed step.
         var sheets = approval.Steps.ToDictionary(s => s.StepNumber, s => new PreviewStep(s.Json));
         var shared = approval.RunbookId == Actors.Runbooks.AdHocCommand.RunbookId ? StepDetailsPrinter.PrintShared(printer, sheets.Values) : [];

@@ -18,15 +18,7 @@ internal static class RestoredRunWarner
 
     private static async Task<string?> FindWarningAsync(ApiCommandContext call, long runId)
     {
-        try
-        {
-            var page = await call.Client.Approvals.GetAsync(new() { SessionId = runId, Steps = false }, call.CancellationToken);
-            return page.Items.Select(request => request.RestoreWarning).FirstOrDefault(warning => warning.Length > 0);
-        }
-        catch (CliFailureException error) when (error.Details.Status is 400 or 404 or 422)
-        {
-            // An earlier release lacks these filters, and has no such warning.
-            return null;
-        }
+        var page = await call.Client.Approvals.GetAsync(new() { SessionId = runId, Steps = false }, call.CancellationToken);
+        return page.Items.Select(request => request.RestoreWarning).FirstOrDefault(warning => warning.Length > 0);
     }
 }

@@ -26,7 +26,7 @@ internal sealed class ApiClient(
     internal ApiClient(
         ApiConnectionSettings target, Func<TimeSpan, CancellationToken, Task>? wait = null, Action<string>? reportRetry = null,
         TimeProvider? time = null)
-        : this(target, new StartedRunHandler(new GrantEditHandler(new BearerTokenHandler(target))), wait, reportRetry, time)
+        : this(target, new(new GrantEditHandler(new ServerVersionHandler(target.BaseUrl, new BearerTokenHandler(target)))), wait, reportRetry, time)
     {
     }
 
@@ -36,10 +36,12 @@ internal sealed class ApiClient(
 
     internal GrantEditHandler GrantEdits => (GrantEditHandler)StartedRuns.InnerHandler!;
 
+    internal ServerVersionHandler VersionCheck => (ServerVersionHandler)GrantEdits.InnerHandler!;
+
     /// <summary>Whether the user has been told that their commands use none of their investigations.</summary>
     internal bool HasReportedNoTicket { get; set; }
 
-    internal bool HasNames => GrantEdits.InnerHandler is BearerTokenHandler { HasNames: true };
+    internal bool HasNames => VersionCheck.InnerHandler is BearerTokenHandler { HasNames: true };
 
     internal CavraClient Client => field ??= new(this);
 

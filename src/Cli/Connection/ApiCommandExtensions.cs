@@ -78,9 +78,10 @@ internal static class ApiCommandExtensions
             {
                 var target = new ConnectionResolver(context, ConnectionOptions.Read(parsed), defaultIdentity).Resolve();
                 using var api = new ApiClient(target, context.Delay, printer.PrintStatus, context.Time);
+                api.VersionCheck.Enable(context);
                 return await InvokeAsync(new ApiCommandContext(context, api, printer, parsed, cancellationToken), handler);
             }
-            catch (ApiUnreachableException e) when (offlineHandler is not null)
+            catch (CliFailureException e) when (offlineHandler is not null && e is (ApiUnreachableException or ServerTooOldException))
             {
                 return await offlineHandler(parsed, printer, e.Message.Split('\n')[0]);
             }

@@ -1,59 +1,37 @@
-using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Models = Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Connection;
 
-/// <summary>Reads facts from a response's fields, or from <see cref="PhraseFallback"/> if the server is too old to send them.</summary>
+/// <summary>Reads facts from a response's fields.</summary>
 internal static class ResponseFacts
 {
-    internal static StepEffect ReadEffect(this Models.PreviewStep step)
+    internal static StepEffect ReadEffect(this Models.PreviewStep step) => new(
+        Parse(step.Effect.Action, EffectAction.Unknown),
+        Parse(step.Effect.Reversal, Reversal.Unknown),
+        Parse(step.Effect.Preview, PreviewCoverage.Unknown),
+        [.. step.Effect.Users])
     {
-        if (step.Effect is { Exists: true } effect)
-        {
-            return new(
-                Parse(effect.Action, EffectAction.Unknown),
-                Parse(effect.Reversal, Reversal.Unknown),
-                Parse(effect.Preview, PreviewCoverage.Unknown),
-                [.. effect.Users])
-            {
-                DestroysData = effect.DestroysData,
-            };
-        }
+        DestroysData = step.Effect.DestroysData,
+    };
 
-        bool? isAutomatic = step.Rollback.Exists ? step.Rollback.Automatic : null;
-        ImmutableArray<NamedValue> fields = [.. step.Fields.Select(field => new NamedValue(field.Name, field.Value))];
-        return PhraseFallback.InferEffect(step.ReadOnly, step.Irreversible, isAutomatic, fields);
-    }
-
-    internal static RefusalCause ReadCause(this Models.Problem problem)
+    internal static RefusalCause ReadCause(this Models.Problem problem) => new(NullIfEmpty(problem.Cause.Kind) ?? CauseKinds.Unknown)
     {
-        if (problem.Cause is { Exists: true } cause)
-        {
-            return new(cause.Kind)
-            {
-                Names = [.. cause.Names],
-                Environments = [.. cause.Environments],
-                Suggestion = NullIfEmpty(cause.Suggestion),
-                Profile = NullIfEmpty(cause.Profile),
-                Reason = NullIfEmpty(cause.Reason),
-            };
-        }
-
-        var errors = problem.Errors.ToDictionary(error => error.Key, error => error.Value.ToText());
-        var message = string.Join('\n', [problem.Detail, .. problem.Rules.Select(rule => rule.Reason), .. errors.Values]);
-        return PhraseFallback.InferCause(problem.Code, message, errors);
-    }
+        Names = [.. problem.Cause.Names],
+        Environments = [.. problem.Cause.Environments],
+        Suggestion = NullIfEmpty(problem.Cause.Suggestion),
+        Profile = NullIfEmpty(problem.Cause.Profile),
+        Reason = NullIfEmpty(problem.Cause.Reason),
+    };
 
     /// <summary>Returns whether Cavra added the step to preview or check a later one.</summary>
-    internal static bool IsGenerated(this Models.StepView step) => IsGenerated(step.ServesStep, step.Name, step.Command.Text);
+    internal static bool IsGenerated(this Models.StepView step) => step.ServesStep is not null;
 
     /// <inheritdoc cref="IsGenerated(Models.StepView)"/>
-    internal static bool IsGenerated(this Models.PreviewStep step) => IsGenerated(step.ServesStep, step.Name, step.Command.Text);
+    internal static bool IsGenerated(this Models.PreviewStep step) => step.ServesStep is not null;
 
-    /// <summary>Returns whether people know the run's steps by their numbers. An earlier server labels no step.</summary>
+    /// <summary>Returns whether people know the run's steps by their numbers.</summary>
     internal static bool IsNumbered(this Models.SessionView run) => run.Steps.All(step => step.Label.Length == 0);
 
     /// <inheritdoc cref="IsNumbered(Models.SessionView)"/>
@@ -73,11 +51,6 @@ internal static class ResponseFacts
     /// <summary>An estimate has no rows, and the approval does not hold the step to it.</summary>
     internal static bool IsEstimate(this Models.ApprovalItem request, Models.StepFinding preview) =>
         preview.IsEstimate || request.Steps.Any(step => step.StepNumber == preview.StepNumber && step.Inspection.IsEstimate);
-
-    internal static bool IsWaitingForLock(this Models.SessionView run) => run.WaitsForLock || PhraseFallback.IsLockWait(run.Detail);
-
-    private static bool IsGenerated(long? servedStep, string name, string command) =>
-        servedStep is not null || PhraseFallback.IsPreviewStepName(name) || command == SqlScript.PrecheckCommand;
 
     private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 

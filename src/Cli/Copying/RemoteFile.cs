@@ -43,14 +43,7 @@ internal sealed record RemoteFile(string Hosts, string Path)
     /// <summary>Fails if the server would refuse the transfer.</summary>
     internal static async Task CheckAsync(ApiCommandContext call, CommandOfHandRequest request, CommandSubmitter submitter)
     {
-        try
-        {
-            if ((await submitter.PreviewAsync(call, request)).Problems is [var problem, ..])
-                throw CliFailureException.WithCode(problem.Code, problem.Detail);
-        }
-        catch (CliFailureException error) when (error.Details.Errors.Keys.Any(name => name is "upload" or "download" or "upload.pod"))
-        {
-            throw CliFailureException.WithCode("server_too_old", "this server cannot copy files. Upgrade it.");
-        }
+        if ((await submitter.PreviewAsync(call, request)).Problems is [var problem, ..])
+            throw CliFailureException.WithCode(problem.Code, problem.Detail);
     }
 }

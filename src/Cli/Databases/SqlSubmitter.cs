@@ -61,24 +61,9 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
             request.Secrets = new() { Id = Secrets.Id, Size = Secrets.Size, Digest = Secrets.Digest, Names = [.. Secrets.Names] };
         // Most queries end within the wait, which saves opening an event stream. An export would only wait for its approval.
         var preferences = (download is null ? "wait=1, " : "") + Wire.CommandStreamNames.AttendedPreference;
-        var run = await OwnCommandGuard.StartAsync(call, request, request.TicketId, key => SubmitAsync(call, request, key, preferences));
+        var run = await OwnCommandGuard.StartAsync(call, request, request.TicketId, key => PostAsync(call, request, key, preferences));
         TicketNotice.Print(call, run);
         return run;
-    }
-
-    // All attempts share the key. During an upgrade, an older server can reject the retry of a request that a newer one has accepted.
-    private static async Task<SessionView> SubmitAsync(ApiCommandContext call, CommandRequest request, string key, string preferences)
-    {
-        try
-        {
-            return await PostAsync(call, request, key, preferences);
-        }
-        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("diff"))
-        {
-            // A server of an earlier release does not know the field.
-            request.Diff = null;
-            return await PostAsync(call, request, key, preferences);
-        }
     }
 
     private static async Task<SessionView> PostAsync(ApiCommandContext call, CommandRequest request, string key, string preferences)

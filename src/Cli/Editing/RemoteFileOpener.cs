@@ -37,7 +37,7 @@ internal sealed class RemoteFileOpener(ApiCommandContext call, CommandSubmitter 
         return file with { Writer = file.Writer ?? target.User };
     }
 
-    private async Task<SessionView> StartAsync(string host, EditTarget target)
+    private Task<SessionView> StartAsync(string host, EditTarget target)
     {
         var request = new CommandOfHandRequest
         {
@@ -46,14 +46,7 @@ internal sealed class RemoteFileOpener(ApiCommandContext call, CommandSubmitter 
             Become = target.User,
             Reason = reason,
         };
-        try
-        {
-            return await submitter.StartAsync(call, request);
-        }
-        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("open"))
-        {
-            throw new CliFailureException("this server cannot edit files. Upgrade it, or change the file with sed -i.");
-        }
+        return submitter.StartAsync(call, request);
     }
 
     private async Task<(WatchedSession Run, string Output)> WatchAsync(SessionView session)

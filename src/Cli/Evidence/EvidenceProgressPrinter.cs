@@ -30,7 +30,7 @@ internal sealed class EvidenceProgressPrinter(CliContext context) : IDisposable
         if (_lastPrintedAt is not null) context.Error.Write(ClearLine);
     }
 
-    // Single bundles and archives from earlier server releases have no run count.
+    // A single bundle has no run count.
     private string FormatRuns(HttpResponseHeaders headers)
     {
         if (!headers.TryGetValues(ArchiveProgressCounter.RunCountHeader, out var values)

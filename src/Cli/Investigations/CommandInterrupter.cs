@@ -34,8 +34,9 @@ internal static class CommandInterrupter
         var status = "is still active";
         try
         {
-            if (!ShutdownSignalHandler.IsTerminated && await FinishRequestAsync(call, patient => TryCancelAsync(patient, id)) is { } ended)
+            if (!ShutdownSignalHandler.IsTerminated)
             {
+                var ended = await FinishRequestAsync(call, patient => CancelAsync(patient, id));
                 // The run had finished its changes, and only followed a log.
                 if (ended.State is "completed" or "failed")
                     return ExitCodes.FromSessionState(ended.State);
@@ -58,19 +59,6 @@ internal static class CommandInterrupter
         return ExitCodes.StillRunning;
     }
 
-    private static async Task<SessionView?> TryCancelAsync(ApiCommandContext call, long id)
-    {
-        var run = call.Client.Executions[id];
-        try
-        {
-            return await run.Cancel.PostAsync(new CancelRequest { Reason = Reason, OnlyBeforeChanges = true }, call.CancellationToken);
-        }
-        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("only_before_changes"))
-        {
-            // A server of an earlier release cannot check this itself.
-            if ((await run.GetAsync(call.CancellationToken)).Steps.Any(step => step.StartedAt is not null))
-                return null;
-            return await run.Cancel.PostAsync(new CancelRequest { Reason = Reason }, call.CancellationToken);
-        }
-    }
+    private static Task<SessionView> CancelAsync(ApiCommandContext call, long id) =>
+        call.Client.Executions[id].Cancel.PostAsync(new CancelRequest { Reason = Reason, OnlyBeforeChanges = true }, call.CancellationToken);
 }

@@ -50,16 +50,15 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
         }
     }
 
-    /// <summary>Returns whether the server is of an earlier release, or cannot tell which investigation is meant.</summary>
+    /// <summary>Returns whether the server cannot tell which investigation is meant.</summary>
     private static bool IsSelectionRejected(CliFailureException error) =>
         error.Code == ApiError.ValidationFailed && SelectionFields.Any(error.Details.Errors.ContainsKey);
 
-    // All attempts share the key. During an upgrade, an older server can reject the retry of a request that a newer one has accepted.
     private async Task<SessionView> SubmitAsync(ApiCommandContext call, CommandOfHandRequest request, string key)
     {
         try
         {
-            if (PausedRunId is { } run) return await PostAsync(call, call.Client.Executions[run].Commands, request, key);
+            if (PausedRunId is { } run) return await SendAsync(call, call.Client.Executions[run].Commands, request, key);
             return await TryStartInOneRequestAsync(call, request, key) ?? await FindInvestigationAndStartAsync(call, request, key);
         }
         catch (CliFailureException error) when (error.Code == ApiError.TicketRequired)
@@ -83,33 +82,12 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
             new(HttpMethod.Post, commands.Path) { Body = request.ToContent(), IdempotencyKey = key, Prefer = GetPreferences(call) },
             call.CancellationToken);
 
-    private async Task<SessionView> PostAsync(ApiCommandContext call, ApiResource commands, ApiRequest request, string key)
-    {
-        try
-        {
-            return await SendAsync(call, commands, request, key);
-        }
-        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("diff"))
-        {
-            // A server of an earlier release does not know the field.
-            request.Set("diff", null);
-            return await SendAsync(call, commands, request, key);
-        }
-    }
-
     private void ReportOpened(ApiCommandContext call, string opened)
     {
         if (IsForPrompt && call.IsInteractive)
             return;
         call.Printer.PrintStatus($"opened an investigation for {opened}, which this terminal uses without --ticket until it is idle for an hour. "
             + $"To close it: {CliExecutable.Name} investigate {ShellQuoting.Quote(opened)} --close TEXT");
-    }
-
-    // The ticket can have an investigation that was hidden, because it belongs to another team.
-    private static async Task<bool> HasOpenedInvestigationAsync(ApiCommandContext call, SessionView session)
-    {
-        var open = await InvestigationResolver.FindLatestForTicketAsync(call, session.TicketId, openOnly: true);
-        return open is null || open.OpenedBy == session.RequestedBy;
     }
 
     // A selector can match other hosts in each investigation's environment, but a name cannot.
@@ -124,7 +102,7 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
         return standalone;
     }
 
-    /// <summary>Returns null if the server is of an earlier release, or cannot tell which investigation is meant.</summary>
+    /// <summary>Returns null if the server cannot tell which investigation is meant.</summary>
     private async Task<SessionView?> TryStartInOneRequestAsync(ApiCommandContext call, CommandOfHandRequest request, string key)
     {
         var standalone = AddInvestigation(request);
@@ -137,7 +115,7 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
                 InvestigationResolver.ReportNoTicket(call, tickets.Split(',').Select(Uri.UnescapeDataString));
             return session;
         }
-        catch (CliFailureException error) when (error.Code == ApiError.NotFound || IsSelectionRejected(error))
+        catch (CliFailureException error) when (IsSelectionRejected(error))
         {
             return null;
         }
@@ -149,18 +127,8 @@ internal sealed class CommandSubmitter(string? ticket, string? environment)
             ? await InvestigationResolver.FindOnlyJoinedAsync(call, environment)
             : await InvestigationResolver.FindOpenInvestigationAsync(call, ticket, environment);
         if (investigation is not null)
-            return await PostAsync(call, call.Client.Investigations[investigation.InvestigationId.ToText()].Commands, request, key);
-        try
-        {
-            var session = await PostAsync(call, call.Client.Commands, AddInvestigation(request), key);
-            if (ticket is not null && await HasOpenedInvestigationAsync(call, session)) ReportOpened(call, ticket);
-            return session;
-        }
-        catch (CliFailureException error) when (error.Code == ApiError.NotFound)
-        {
-            // A server of an earlier release does not open investigations.
-            throw InvestigationResolver.CreateNotFoundError(ticket, openOnly: true);
-        }
+            return await SendAsync(call, call.Client.Investigations[investigation.InvestigationId.ToText()].Commands, request, key);
+        return await SendAsync(call, call.Client.Commands, AddInvestigation(request), key);
     }
 
     /// <summary>A script may rely on the numbers of preview steps, but a person wants one step for each command.</summary>

@@ -55,18 +55,7 @@ internal static class InvestigationResolver
             ? latest
             : throw CreateNotFoundError(null, openOnly: true);
 
-    /// <summary>Lists the open investigations, including the implicit ones if the server has any.</summary>
-    internal static async Task<InvestigationPage> ListOpenWithImplicitAsync(ApiCommandContext call)
-    {
-        try
-        {
-            return await ListOpenAsync(call, includeImplicit: true);
-        }
-        catch (CliFailureException error) when (EnvironmentProfileSelector.IsFieldRejected(error, "implicit"))
-        {
-            return await ListOpenAsync(call, includeImplicit: false);
-        }
-    }
+    internal static Task<InvestigationPage> ListOpenWithImplicitAsync(ApiCommandContext call) => ListOpenAsync(call, includeImplicit: true);
 
     /// <summary>Returns the only investigation that the user has joined. If there are several, prints a notice and returns null.</summary>
     internal static async Task<Investigation?> FindOnlyJoinedAsync(ApiCommandContext call, string? environment)

@@ -24,7 +24,7 @@ internal static class InvestigationTimelinePrinter
         var id = investigation.InvestigationId;
         var sessions = new List<SessionView>();
         // List responses omit hosts, times and output, so fetch the full sessions.
-        foreach (var listed in await ListRunsAsync(call, investigation))
+        foreach (var listed in (await call.Client.Investigations[id.ToText()].Runs.GetAllAsync(call.CancellationToken)).Items)
             sessions.Add(await call.Client.Executions[listed.SessionId].GetAsync(call.CancellationToken));
         var comments = await call.Client.Investigations[id.ToText()].Comments.GetAllAsync(call.CancellationToken);
         (DateTimeOffset? At, ApiModel Entry)[] timeline =
@@ -51,20 +51,6 @@ internal static class InvestigationTimelinePrinter
         foreach (var line in Encoding.UTF8.GetString(markdown).TrimEnd('\n').Split('\n'))
             call.Printer.PrintLine(line);
         return ExitCodes.Ok;
-    }
-
-    private static async Task<IReadOnlyList<SessionView>> ListRunsAsync(ApiCommandContext call, Investigation investigation)
-    {
-        var id = investigation.InvestigationId;
-        try
-        {
-            return (await call.Client.Investigations[id.ToText()].Runs.GetAllAsync(call.CancellationToken)).Items;
-        }
-        catch (CliFailureException error) when (error.Code == "not_found")
-        {
-            // An older server lists only the investigation's own commands.
-            return (await call.Client.Executions.GetAllAsync(new() { Limit = 200, Steps = false, ParentId = id }, call.CancellationToken)).Items;
-        }
     }
 
     /// <summary>Returns when the run acted or was turned down, as in the exported timeline.</summary>

@@ -73,11 +73,10 @@ internal static class ProviderDiscovery
         return (status, new ApiValue(body));
     }
 
-    // An earlier release has no such route, and responds with its own 401 or 404 error.
     private static CliFailureException CreateUnavailableError(CliContext context, Uri server, int status, Problem problem)
     {
         var address = ServerUrlParser.Format(server);
-        if (status is not (401 or 404) || problem.Code.Length == 0)
+        if (status != 404 || problem.Code.Length == 0)
             return new($"{address}/auth/cli did not return login settings (HTTP {status}). Check that the URL points to a Cavra server.");
         return new(problem.ReadCause().Kind == CauseKinds.DevelopmentInstance
             ? $"{address} is a development instance, which needs no login. To act as one of its test users, add --as NAME to a command."

@@ -98,7 +98,6 @@ internal static class NextStepCatalog
         ([HostsNotImported], r => [r.Retry("After you correct the file, check it with", ["--dry-run"], ["--dry-run"])]),
         ([WorkerHasSessions], r => [r.Suggest("To let its runs finish first", "worker drain", r.Arguments.FirstOrDefault("ID"), "--reason", "Removal")]),
         ([RetryPlanOutdated], r => [r.Suggest("To make a new plan", "assurance plan-retry")]),
-        ([ClusterUpgrading], r => [r.Suggest("To see each server's release", "cluster status")]),
         ([ChannelConfigured, ChannelsFull], r => [r.Suggest("To list the channels", "notification channel list")]),
         ([GrantWouldEnd], r => [r.Suggest("To list the standing approvals", "grant list")]),
         ([VersionConflict], r => [Replace(r)]),

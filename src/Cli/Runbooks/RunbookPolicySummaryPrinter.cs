@@ -52,42 +52,20 @@ internal static class RunbookPolicySummaryPrinter
     /// </summary>
     private static async Task<PreviewSheet?> TryPreviewPlanAsync(ApiCommandContext call, RunbookFile file, string id, string environment)
     {
+        var request = new PreviewRequest
+        {
+            TicketId = $"PLAN-{id}",
+            RunbookId = id,
+            Environment = environment,
+            Draft = Encoding.UTF8.GetString(file.Bytes),
+        };
         try
         {
-            try
-            {
-                return await PreviewAsync(new() { Environment = environment });
-            }
-            catch (CliFailureException error) when (EnvironmentProfileSelector.IsFieldRejected(error, "environment"))
-            {
-                // A server of an earlier release gives prod-critical to a prod-only runbook, if the request names no profile.
-                return (environment == "prod" ? await TryPreviewProdOnlyAsync() : null)
-                    ?? await PreviewAsync(new() { EnvironmentProfile = EnvironmentProfileSelector.GetStandardProfile(environment) });
-            }
+            return await call.Client.Executions.Preview.PostAsync(request, call.CancellationToken);
         }
         catch (CliFailureException)
         {
             return null;
-        }
-
-        async Task<PreviewSheet?> TryPreviewProdOnlyAsync()
-        {
-            try
-            {
-                return await PreviewAsync(new()) is var plan && plan.Environment == "prod" ? plan : null;
-            }
-            catch (CliFailureException error) when (error.Code == ApiError.EnvironmentProfileNotDerivable)
-            {
-                return null;
-            }
-        }
-
-        Task<PreviewSheet> PreviewAsync(PreviewRequest request)
-        {
-            request.TicketId = $"PLAN-{id}";
-            request.RunbookId = id;
-            request.Draft = Encoding.UTF8.GetString(file.Bytes);
-            return call.Client.Executions.Preview.PostAsync(request, call.CancellationToken);
         }
     }
 

@@ -21,8 +21,7 @@ internal static class NextActionFormatter
                 Effect: $"overwrite the changes shown by '{CliExecutable.Name} run logs {id} --step {d.ConflictStep}'")))
             .Select(choice => $"  {CliExecutable.Name} run {choice.Command} -r REASON  # {choice.Effect}").ToList();
         if (session.TakeoverWarning.Length > 0) choices.Add("warning: " + session.TakeoverWarning);
-        // Servers on earlier releases do not report which actions they accept.
-        return choices.Count == 0 ? [$"to see how to continue: {CliExecutable.Name} run directive --help"] : ["to continue, run one of:", .. choices];
+        return choices.Count == 0 ? [] : ["to continue, run one of:", .. choices];
     }
 
     /// <summary>Returns the command that undoes a finished run, or null if the run left no automatic changes in place.</summary>

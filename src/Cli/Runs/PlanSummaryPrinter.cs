@@ -89,9 +89,7 @@ internal static class PlanSummaryPrinter
         _ => $"“{steps[0].Label}” and {steps.Count - 1} more",
     };
 
-    // An earlier server reports a problem as plain text.
-    private static string FormatProblem(PlanProblem problem) =>
-        ApiValue.From(problem) is { IsObject: false } value ? value.Text : $"{problem.Code}: {problem.Detail}";
+    private static string FormatProblem(PlanProblem problem) => $"{problem.Code}: {problem.Detail}";
 
     private static string FormatApprovalCount(List<PreviewStep> gated)
     {

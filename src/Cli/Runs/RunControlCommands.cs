@@ -91,21 +91,11 @@ internal static class RunControlCommands
                 call.CancellationToken));
     }
 
-    private static async Task<SessionView> SendDirectiveAsync(ApiCommandContext call, long id, string directive, string reason, bool failIfRejected)
-    {
-        try
-        {
-            return await call.Client.Executions[id].Directive.PostAsync(
-                new DirectiveRequest { Directive = directive, FailIfRejected = failIfRejected ? true : null, Reason = reason },
-                new() { View = BriefResponseReader.GetCommandView(call) },
-                call.CancellationToken);
-        }
-        catch (CliFailureException e) when (failIfRejected && e.Details.Errors.ContainsKey("fail_if_rejected"))
-        {
-            // An older server rejects the field, so only the CLI's own check applies.
-            return await SendDirectiveAsync(call, id, directive, reason, failIfRejected: false);
-        }
-    }
+    private static Task<SessionView> SendDirectiveAsync(ApiCommandContext call, long id, string directive, string reason, bool failIfRejected) =>
+        call.Client.Executions[id].Directive.PostAsync(
+            new DirectiveRequest { Directive = directive, FailIfRejected = failIfRejected ? true : null, Reason = reason },
+            new() { View = BriefResponseReader.GetCommandView(call) },
+            call.CancellationToken);
 
     private static Command CreateControlCommand(
         CliContext context, string verb, string description, Symbol[] extraSymbols, ControlRequestSender send,

@@ -41,14 +41,13 @@ internal static class RunListCommand
         });
     }
 
-    /// <summary>Lists runs without their steps. Earlier servers have no brief form, so the steps are also omitted explicitly.</summary>
-    internal static Task<SessionViewPage> GetBriefPageAsync(ApiCommandContext call, ExecutionsGetOptions query) =>
-        BriefResponseReader.GetAsync(view =>
-        {
-            query.Steps = false;
-            query.View = view;
-            return call.Client.Executions.GetAsync(query, call.CancellationToken);
-        });
+    /// <summary>Lists runs without their steps.</summary>
+    internal static Task<SessionViewPage> GetBriefPageAsync(ApiCommandContext call, ExecutionsGetOptions query)
+    {
+        query.Steps = false;
+        query.View = BriefResponseReader.View;
+        return call.Client.Executions.GetAsync(query, call.CancellationToken);
+    }
 
     private static (Option<string?> Option, Action<ExecutionsGetOptions, string> Apply)[] CreateFilters(CliContext context) =>
     [

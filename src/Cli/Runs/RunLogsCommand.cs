@@ -101,7 +101,7 @@ internal sealed class RunLogsCommand(ApiCommandContext call, SessionView session
         }
         catch (CliFailureException e) when (e is not LoginRequiredException)
         {
-            // During an upgrade, a server of the previous release lacks this route. Print the remaining logs without the missing names.
+            // The logs matter more than the names, so print the rest without them.
             _canLoadStepNames = false;
         }
     }

@@ -56,18 +56,8 @@ internal static class RunPageCommands
         foreach (var option in (Option[])[limit, .. filters, cursor]) command.Add(option);
         return command.WithApiHandler(context, "operator", async call =>
         {
-            var runId = call.GetValue(id);
-            try
-            {
-                await printPage(call, runId, call.GetValue(limit), call.GetValue(cursor));
-                return ExitCodes.Ok;
-            }
-            catch (CliFailureException e) when (e.Code == "not_found")
-            {
-                // This throws the same error again if the run does not exist. Otherwise, the server lacks the route.
-                await BriefResponseReader.GetRunAsync(call, runId);
-                throw new CliFailureException($"the server is too old for this command. Upgrade it, or use `{CliExecutable.Name} run show {runId} -o json`.");
-            }
+            await printPage(call, call.GetValue(id), call.GetValue(limit), call.GetValue(cursor));
+            return ExitCodes.Ok;
         });
     }
 

@@ -32,11 +32,11 @@ internal static class RunRecordPrinter
         new Sessions.RunCause(cause.Heading) { By = approver, Detail = cause.Detail }.Describe();
 
     /// <summary>Returns an empty string unless the run has finished and left a change.</summary>
-    internal static string FormatUndoStatus(SessionView run, DateTimeOffset now)
+    internal static string FormatUndoStatus(SessionView run)
     {
         var undo = run.Recap.Undo;
         if (!undo.Exists)
-            return FormatUndoFields(run, now);
+            return "";
         var label = undo.Label.ToLowerInvariant();
         if (undo.Detail.Length > 0 || run.UndoableUntil is not { } expiry)
             return $"{label} {undo.Detail}";
@@ -44,7 +44,7 @@ internal static class RunRecordPrinter
         return string.Create(CultureInfo.InvariantCulture, $"{label} until {expiry.UtcDateTime:yyyy-MM-dd}: {command}");
     }
 
-    /// <summary>Returns the previews that approvers accepted, oldest first. An earlier server keeps none.</summary>
+    /// <summary>Returns the previews that approvers accepted, oldest first.</summary>
     internal static async Task<List<ApprovalFindings>> LoadApprovedChangesAsync(ApiCommandContext call, SessionView run)
     {
         var hasPreviews = BriefResponseReader.IsExcerpt(run) || run.Steps.Any(step => step.PreviewId.Length > 0 || step.Inspection.Exists);
@@ -52,8 +52,9 @@ internal static class RunRecordPrinter
             return [];
         try
         {
-            var page = await BriefResponseReader.GetAsync(view => call.Client.Approvals.GetAsync(
-                new() { State = "decided", SessionId = run.SessionId, Limit = MaxApprovals, View = view }, call.CancellationToken));
+            var page = await call.Client.Approvals.GetAsync(
+                new() { State = "decided", SessionId = run.SessionId, Limit = MaxApprovals, View = BriefResponseReader.View },
+                call.CancellationToken);
             return [.. page.Items.Where(approval => approval.State == "approved").Select(approval => approval.Findings).Reverse()];
         }
         catch (CliFailureException error) when (error.Code is not null)
@@ -123,13 +124,5 @@ internal static class RunRecordPrinter
             [var only] => $" of step {only}",
             _ => $" of step {numbers[0]} and its other batches",
         };
-    }
-
-    /// <summary>A server of release 1.0.0 sends no recap.</summary>
-    private static string FormatUndoFields(SessionView run, DateTimeOffset now)
-    {
-        if (run.UndoneBy is { } undo)
-            return $"undone by run {undo}";
-        return run.UndoableUntil > now ? NextActionFormatter.FormatUndoHint(run)! : "";
     }
 }

@@ -62,7 +62,7 @@ internal static class RunShowCommand
     private static void PrintOverview(ApiCommandContext call, SessionView session, bool verbose)
     {
         var printer = call.Printer;
-        PrintSummary(printer, session, ConsoleLinks.GetRunUrl(call, session.SessionId), call.Context.Time.GetUtcNow(), verbose);
+        PrintSummary(printer, session, ConsoleLinks.GetRunUrl(call, session.SessionId), verbose);
         printer.PrintLine("");
         PrintSteps(printer, session, verbose);
         foreach (var line in CredentialLeasesCommand.FormatLeaseGapWarnings(session)) printer.PrintLine(line);
@@ -94,7 +94,7 @@ internal static class RunShowCommand
             ItemResultPrinter.PrintTable(printer, step);
     }
 
-    private static void PrintSummary(CliOutputPrinter printer, SessionView session, string url, DateTimeOffset now, bool verbose) =>
+    private static void PrintSummary(CliOutputPrinter printer, SessionView session, string url, bool verbose) =>
         printer.PrintWrappedFields(
             ("run", session.SessionId.ToText()),
             ("title", session.Title),
@@ -124,7 +124,7 @@ internal static class RunShowCommand
             ("ended", printer.FormatTime(session.CompletedAt)),
             ("detail", session.ScheduledFor is null ? session.Detail : ""),
             ("stopping", FormatPendingStop(session)),
-            ("undo", RunRecordPrinter.FormatUndoStatus(session, now)),
+            ("undo", RunRecordPrinter.FormatUndoStatus(session)),
             ("console", url));
 
     /// <summary>Nobody has written the runbook of a typed command or an undo.</summary>

@@ -138,7 +138,7 @@ internal sealed class SessionRequestOptions
         }
     }
 
-    /// <summary>Returns null if the server finds no single environment, or is too old to look for one.</summary>
+    /// <summary>Returns null if the server finds no single environment.</summary>
     private async Task<T?> TryInferEnvironmentAsync<T>(ApiCommandContext call, Func<ExecutionRequest, Task<T>> send, Request request)
         where T : ApiModel
     {
@@ -146,8 +146,7 @@ internal sealed class SessionRequestOptions
         {
             return await SendAndCompleteAsync(call, send, request with { Ticket = call.GetValue(_ticket), Profile = null, InfersEnvironment = true });
         }
-        catch (CliFailureException e)
-            when (e.Code == ApiError.EnvironmentProfileNotDerivable || EnvironmentProfileSelector.IsFieldRejected(e, "infer_environment"))
+        catch (CliFailureException e) when (e.Code == ApiError.EnvironmentProfileNotDerivable)
         {
             return null;
         }
@@ -162,20 +161,9 @@ internal sealed class SessionRequestOptions
             {
                 return await send(BuildBody(call, request));
             }
-            catch (CliFailureException e) when (request is { Ticket: null, InfersEnvironment: false }
-                && EnvironmentProfileSelector.IsFieldRejected(e, "ticket_id"))
-            {
-                request = request with { Ticket = await AskForTicketAsync(call, "This server needs a ticket for every run outside dev.") };
-            }
             catch (CliFailureException e) when (request.Ticket is null && e.Code == ApiError.TicketRequired)
             {
                 request = request with { Ticket = await AskForTicketAsync(call, e.Details.Detail) };
-            }
-            catch (CliFailureException e) when (request is { Profile: null, Environment: { } environment, Ticket: { } ticket }
-                && EnvironmentProfileSelector.IsFieldRejected(e, "environment"))
-            {
-                var profile = await EnvironmentProfileSelector.SelectForOldServerAsync(call, environment, request.Runbook, ticket);
-                request = request with { Profile = profile };
             }
             catch (CliFailureException e)
                 when (request is { Profile: null, InfersEnvironment: false } && e.Code == ApiError.EnvironmentProfileNotDerivable)
@@ -211,7 +199,7 @@ internal sealed class SessionRequestOptions
         if (runbook is null && ticket is null)
             throw new CliFailureException("specify a runbook, or use --ticket with a ticket ID that matches a runbook.", ExitCodes.Usage);
         if (runbook is not null && environment is null) profile ??= DevFlex;
-        // Servers of earlier releases generate no tickets, and policies may already test for this prefix.
+        // Policies can test for this prefix.
         if ((profile ?? environment) is DevFlex or "dev") ticket ??= "ADHOC-" + Guid.NewGuid().ToString("N")[..8];
         return new(ticket, runbook, profile, call.GetValue(_mode), []) { Environment = environment };
     }

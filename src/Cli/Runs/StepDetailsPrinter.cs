@@ -123,7 +123,7 @@ internal static class StepDetailsPrinter
     private static string FormatLocation(PreviewStep step)
     {
         var hosts = step.Hosts;
-        // Approvals created by older releases do not include step details.
+        // A stored approval request can lack the details of its steps.
         if (hosts.Count == 0) return !step.Exists || IsManualStep(step) ? "" : step.Connector switch
         {
             "" or "command" => "in a sandbox on the worker",

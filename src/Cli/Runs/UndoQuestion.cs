@@ -14,11 +14,10 @@ internal sealed class UndoQuestion(ApiCommandContext call, Func<string, Task<str
     private readonly HashSet<string> _added = new(StringComparer.Ordinal);
     private readonly HashSet<string> _leftOut = new(StringComparer.Ordinal);
 
-    /// <summary>Adds the selection to the request, unless the server cannot offer one.</summary>
+    /// <summary>Adds the selection to the request.</summary>
     internal async Task SelectAsync(JobUndoRequest request)
     {
-        if (await FindOfferAsync(request) is not { } offer)
-            return;
+        var offer = await PreviewAsync(request);
         var changes = ListChanges(offer);
         var hasChoice = changes.Exists(change => change.CanSwitch) && changes is not [{ IsSelected: true }];
         if (call.IsInteractive && hasChoice)
@@ -33,19 +32,8 @@ internal sealed class UndoQuestion(ApiCommandContext call, Func<string, Task<str
         throw CliFailureException.WithCode(ApiError.NothingToUndo, $"No change is left or selected for this undo.{advice}");
     }
 
-    private static List<Change> ListChanges(UndoOffer offer)
-    {
-        if (offer.Changes.Count > 0)
-            return [.. offer.Changes.Select(change => new Change(change.SelectionId, change.IsSelected, Describe(change), change.Detail))];
-
-        // A server of release 1.2.0 can only add changes.
-        var others = offer.NotUndone.Where(change => change.SelectionId.Length > 0).DistinctBy(change => change.SelectionId).Reverse();
-        return
-        [
-            .. offer.Undone.Select(name => new Change("", IsSelected: true, name, "")),
-            .. others.Select(change => new Change(change.SelectionId, IsSelected: false, change.Name, change.Detail)),
-        ];
-    }
+    private static List<Change> ListChanges(UndoOffer offer) =>
+        [.. offer.Changes.Select(change => new Change(change.SelectionId, change.IsSelected, Describe(change), change.Detail))];
 
     private static string Describe(UndoChoice change)
     {
@@ -67,19 +55,6 @@ internal sealed class UndoQuestion(ApiCommandContext call, Func<string, Task<str
         }
 
         return switched;
-    }
-
-    private async Task<UndoOffer?> FindOfferAsync(JobUndoRequest request)
-    {
-        try
-        {
-            return await PreviewAsync(request);
-        }
-        catch (CliFailureException error) when (error.Details.Status is 404 or 405)
-        {
-            // If the runs are missing instead of the route, the undo request reports that.
-            return null;
-        }
     }
 
     private Task<UndoOffer> PreviewAsync(JobUndoRequest request)

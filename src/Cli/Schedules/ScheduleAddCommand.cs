@@ -83,13 +83,6 @@ internal sealed class ScheduleAddCommand
         {
             stored = await resource.PutAsync(request, call.CancellationToken);
         }
-        catch (CliFailureException e) when (call.GetValue(_environment) is { } environment
-            && EnvironmentProfileSelector.IsFieldRejected(e, "environment"))
-        {
-            request.Environment = null;
-            request.EnvironmentProfile = await EnvironmentProfileSelector.SelectForOldServerAsync(call, environment, request.RunbookId, "SCHEDULE-1");
-            stored = await resource.PutAsync(request, call.CancellationToken);
-        }
         catch (CliFailureException e) when (e.Details.Errors.GetValueOrDefault("environment_profile")?.ToText() is { } problem
             && e.Details.ReadCause().Kind == CauseKinds.EnvironmentChoice)
         {

@@ -60,26 +60,6 @@ internal sealed class ScheduleEditCommand() : ResourceEditCommand<Schedule>(Sche
     protected override Task<int> CompleteAsync(ApiCommandContext call, Schedule saved, Schedule former) =>
         Task.FromResult(ScheduleCommands.PrintSchedule(call, saved));
 
-    protected override async Task<(Schedule Saved, Schedule Former)> SaveAsync(
-        ApiCommandContext call, string path, Schedule stored, Action<ResourceSettings> change)
-    {
-        try
-        {
-            return await base.SaveAsync(call, path, stored, change);
-        }
-        catch (CliFailureException e) when (EnvironmentProfileSelector.IsFieldRejected(e, "environment"))
-        {
-            var profile = await EnvironmentProfileSelector.SelectForOldServerAsync(
-                call, call.Parsed.GetRequiredValue<string>("--environment"), call.Parsed.GetValue<string>("--runbook") ?? stored.RunbookId,
-                stored.TicketId);
-            return await base.SaveAsync(call, path, stored, change + (settings =>
-            {
-                settings.Remove("environment");
-                settings["environment_profile"] = profile;
-            }));
-        }
-    }
-
     // Naming the environment that the schedule already has must not switch between the prod profiles.
     private Action<ResourceSettings> SetEnvironment(ApiCommandContext call, Option option, Schedule stored)
     {

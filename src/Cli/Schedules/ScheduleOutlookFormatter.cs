@@ -7,7 +7,7 @@ namespace Cavra.Actors.Cli.Schedules;
 /// <summary>Says where a schedule's runs start, whether they wait for approval, and who is notified when one fails.</summary>
 internal static class ScheduleOutlookFormatter
 {
-    /// <summary>Returns no fields if the server is of an earlier release and sent no outlook.</summary>
+    /// <summary>Returns no fields if the response has no outlook.</summary>
     internal static (string Name, string Value)[] FormatFields(Schedule schedule, string commandName)
     {
         if (schedule.Outlook is not { Exists: true } outlook) return [];

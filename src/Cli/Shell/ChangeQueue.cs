@@ -94,7 +94,6 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
         var request = new CommandOfHandRequest();
         last.Request.CopyTo(request);
         request.Rollback = rollback;
-        request.InferRollback = null;
         request.NoRollback = reason;
         request.Guard = isGuarded ? true : null;
         await ReplaceLastAsync(call, request, last.Label);
@@ -192,9 +191,6 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
         return _items.Where(item => item.Plan.Shell.ChangesState || item == reversible || !hosts.SequenceEqual(item.Request.Hosts ?? []));
     }
 
-    private static bool CanAskForDefault(QueuedChange line) =>
-        line is { Shell: not null, Request: { Rollback: null, NoRollback: null, InferRollback: null } };
-
     /// <summary>A line's plan depends on the lines before it. That of SQL does so only on a shared connection.</summary>
     private async Task PlanAsync(ApiCommandContext call, List<QueuedChange> entries)
     {
@@ -203,14 +199,6 @@ internal sealed class ChangeQueue(CommandSubmitter submitter)
         var request = QueuedChange.Combine(entries);
         request.Diff = null;
         var preview = await submitter.PreviewAsync(call, request);
-        // Release 1.1.0, which labels no step, applies the default rollback of a prompt's lines only if it is asked to.
-        if (preview.Steps is [{ Label: "" }, ..] && entries.FindAll(CanAskForDefault) is [_, ..] lines)
-        {
-            lines.ForEach(line => line.Request.InferRollback = true);
-            await PlanAsync(call, entries);
-            return;
-        }
-
         if (preview.Problems.FirstOrDefault(problem => problem.Code != ApiError.RollbackRequired) is { } refusal)
         {
             var advice = string.Concat(refusal.Rules.Select(rule => ApiErrorTranslator.FormatAdvice(rule.Id)));

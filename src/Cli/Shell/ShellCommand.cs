@@ -79,21 +79,14 @@ internal sealed class ShellCommand
     private static async Task<HostShell> OpenHostsAsync(ApiCommandContext call, ShellSettings settings)
     {
         var submitter = new CommandSubmitter(settings.Ticket, settings.Environment);
-        try
-        {
-            var preview = await submitter.PreviewAsync(call, new() { Command = "pwd", Hosts = [settings.Target], Shell = new() { Name = "new" } });
-            if (preview.Problems is [var problem, ..])
-                throw CliFailureException.WithCode(problem.Code, problem.Detail);
-            var hosts = preview.Steps[0].Hosts;
-            var shell = new HostShell(settings with { Environment = preview.Environment }, hosts);
-            await shell.ConnectAsync(call);
-            PrintWelcome(call, settings, RangeListFormatter.FormatNames([.. hosts]), preview.Environment);
-            return shell;
-        }
-        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("shell"))
-        {
-            throw CliFailureException.WithCode("server_too_old", "this shell needs a newer server. Upgrade it, or use `cavra do` or the server's own CLI.");
-        }
+        var preview = await submitter.PreviewAsync(call, new() { Command = "pwd", Hosts = [settings.Target], Shell = new() { Name = "new" } });
+        if (preview.Problems is [var problem, ..])
+            throw CliFailureException.WithCode(problem.Code, problem.Detail);
+        var hosts = preview.Steps[0].Hosts;
+        var shell = new HostShell(settings with { Environment = preview.Environment }, hosts);
+        await shell.ConnectAsync(call);
+        PrintWelcome(call, settings, RangeListFormatter.FormatNames([.. hosts]), preview.Environment);
+        return shell;
     }
 
     private static void PrintWelcome(ApiCommandContext call, ShellSettings settings, string targets, string environment)

@@ -133,11 +133,6 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
         {
             return await submitter.StartAsync(call, request);
         }
-        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("host_by_host"))
-        {
-            call.Printer.PrintStatus("until the server is upgraded, each line runs on all hosts before the next line starts");
-            return await StartAsync(call, queue, reason, pauses, isLineByLine: true);
-        }
         catch (UnknownOutcomeException)
         {
             queue.Items.ToList().ForEach(queue.Remove);

@@ -25,7 +25,7 @@ internal abstract class ShellTarget
     /// <inheritdoc cref="LineResult.Status"/>
     internal int? Status { get; set; } = 0;
 
-    /// <summary>Whether a read has run that release 1.2.0 queued, so that a script's next <c>:submit</c> is no mistake.</summary>
+    /// <summary>Whether a read has run that a script may expect to be queued, so that its next <c>:submit</c> is no mistake.</summary>
     internal bool ExpectsEmptySubmit { get; set; }
 
     /// <summary>Whether any failure ends the pasted or piped input.</summary>

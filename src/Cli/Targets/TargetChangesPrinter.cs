@@ -15,17 +15,7 @@ internal static class TargetChangesPrinter
     {
         query.Changes = true;
         query.Limit = MaxRuns;
-        SessionViewPage page;
-        try
-        {
-            page = await RunListCommand.GetBriefPageAsync(call, query);
-        }
-        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("changes"))
-        {
-            // An earlier server has no history of changes.
-            return;
-        }
-
+        var page = await RunListCommand.GetBriefPageAsync(call, query);
         call.Printer.PrintLine("");
         await call.LoadNamesAsync();
         call.Printer.PrintTable(

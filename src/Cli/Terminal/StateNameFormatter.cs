@@ -13,7 +13,7 @@ internal static class StateNameFormatter
     internal static string FormatRunState(SessionView run) => run.State switch
     {
         "queued" when run.ScheduledFor is not null => "scheduled",
-        "executing" or "queued" when run.IsWaitingForLock() => FormatSessionState(run.State) + " (blocked)",
+        "executing" or "queued" when run.WaitsForLock => FormatSessionState(run.State) + " (blocked)",
         "failed" when run.Reason == "rolled_back" && HasNoFailedStep(run) => "rolled back",
         var state => FormatSessionState(state),
     };

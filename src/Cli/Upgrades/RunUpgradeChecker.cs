@@ -1,23 +1,17 @@
-using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
-using Cavra.Actors.Wire;
 using RunbookVersion = Cavra.Actors.Client.Models.RunbookVersion;
-using SessionView = Cavra.Actors.Client.Models.SessionView;
 using StepStateValues = Cavra.Actors.Client.Models.StepStateValues;
 
 namespace Cavra.Actors.Cli.Upgrades;
 
 /// <summary>Finds what this release does differently with the remaining steps of a waiting run.</summary>
-/// <param name="clusterFormat">The format level of the oldest server or worker.</param>
-internal sealed class RunUpgradeChecker(
-    CavraClient client, UpgradePlanner planner, PlaybookChecker playbooks, FolderScriptChecker scripts, long clusterFormat)
+internal sealed class RunUpgradeChecker(CavraClient client, UpgradePlanner planner, PlaybookChecker playbooks, FolderScriptChecker scripts)
 {
     private const string Advice = "Cancel it and start a new run on the new release, unless it can finish before the upgrade.";
 
@@ -30,7 +24,7 @@ internal sealed class RunUpgradeChecker(
         var stored = isCommand ? RunbookVersion.Empty
             : await client.Runbooks[run.RunbookId].GetAsync(new() { Version = run.RunbookVersion }, cancellationToken);
         var runbook = isCommand
-            ? AdHocRunbookBuilder.BuildRunbook(ReadCommand(run.Inputs), out _, (int)clusterFormat)
+            ? AdHocRunbookBuilder.BuildRunbook(ReadCommand(run.Inputs), out _)
             : RunbookLoader.LoadStored(stored.Runbook.ToJsonString()).Runbook;
         var inputs = isCommand ? ImmutableSortedDictionary<string, string>.Empty : PlannerInputConverter.ReadInputs(run.Inputs);
         // The server does not return a secret's value, and policy decides on a stand-in anyway.
@@ -44,9 +38,6 @@ internal sealed class RunUpgradeChecker(
             return [stricter with { Detail = $"{stricter.Detail} The run will stop or ask again. {Advice}" }];
         return
         [
-            .. remaining.Where(pair => HasRewordedPreview(run, plan, pair.Step)).Take(1).Select(pair => new UpgradeFinding("preview_repeated",
-                $"{PlanComparer.FormatStep(pair.Step)} has a preview that this release may word differently. The run then previews it again and "
-                    + "needs a new approval. To avoid that, finish the run before the upgrade.")),
             .. remaining.SelectMany(pair => playbooks.Check(pair.Step, stored)).DistinctBy(finding => finding.Code)
                 .Select(finding => finding with { Detail = $"{finding.Detail} A change to the runbook applies only to new runs." }),
         ];
@@ -67,16 +58,5 @@ internal sealed class RunUpgradeChecker(
             Target = Read(TargetReference.Field),
             Then = [.. inputs["then"].Items.Select(ReadCommand)],
         };
-    }
-
-    private bool HasRewordedPreview(SessionView run, SessionPlan plan, PlannedStep step)
-    {
-        if (step.Preview is not { } preview || clusterFormat >= FormatFeature.CurrentKubernetesDiffs) return false;
-        var (old, _) = PlanComparer.PairSteps(run, plan).FirstOrDefault(pair => pair.Step.StepId == preview.PreviewStepId);
-        if (old is not { State: StepStateValues.Succeeded }) return false;
-        // The diffs of playbooks last changed with level 7. A command's own preview does not depend on the release.
-        return preview.IsAuto
-            ? PhraseFallback.HasRewordedKubernetesChange(run.Outputs.GetValueOrDefault(old.StepNumber.ToText())?.StdoutTail ?? "")
-            : step.Connector == "ansible" && clusterFormat < FormatFeature.CurrentPlaybookDiffs;
     }
 }

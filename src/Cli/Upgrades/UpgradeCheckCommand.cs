@@ -37,6 +37,7 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
 
     private async Task<int> CheckAsync()
     {
+        call.Api.VersionCheck.Disable();
         var active = await call.Client.Policy.GetAsync(call.CancellationToken);
         if (LoadPolicy(active) is { } policy)
         {
@@ -62,10 +63,8 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
 
     private async Task CheckRunbooksAndRunsAsync(PolicyInForce active, PolicyData policy)
     {
-        var cluster = await call.Client.Cluster.GetAsync(call.CancellationToken);
-        var serverFormat = cluster.Newest;
-        var isUpgraded = serverFormat >= FormatLevel.Newest;
-        var planner = await UpgradePlanner.LoadAsync(call.Client, policy, serverFormat, context.Time.GetUtcNow(), call.CancellationToken);
+        var isUpgraded = (await call.Client.Cluster.GetAsync(call.CancellationToken)).Newest >= FormatLevel.Newest;
+        var planner = await UpgradePlanner.LoadAsync(call.Client, policy, context.Time.GetUtcNow(), call.CancellationToken);
         if (planner.SkipsRequirements && !isUpgraded)
             Add("policy", "active", UpgradeFinding.CreateUnchecked("its requirements read change records, so only stricter rules are reported."));
         var copies = new FolderCopyFinder(context.CurrentDirectory);
@@ -86,7 +85,7 @@ internal sealed class UpgradeCheckCommand(CliContext context, ApiCommandContext 
         }
 
         await CheckEachAsync("run", runs.Select(run => run.SessionId).Distinct().ToList(),
-            new RunUpgradeChecker(call.Client, planner, playbooks, scripts, cluster.Format).CheckAsync);
+            new RunUpgradeChecker(call.Client, planner, playbooks, scripts).CheckAsync);
     }
 
     private async Task CheckEachAsync<TId>(string kind, List<TId> ids, Func<TId, CancellationToken, Task<List<UpgradeFinding>>> check)

@@ -5,7 +5,6 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
@@ -39,19 +38,13 @@ internal sealed record UpgradePlanner
     internal bool SkipsRequirements => Policy.ReadsChangeRecords;
 
     internal static async Task<UpgradePlanner> LoadAsync(
-        CavraClient client, PolicyData policy, long serverFormat, DateTimeOffset now, CancellationToken cancellationToken)
+        CavraClient client, PolicyData policy, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var me = await client.Me.GetAsync(cancellationToken);
         var hosts = await client.Hosts.ListAsync(cancellationToken).Take(InventoryHost.MaxHostsPerTenant).ToListAsync(cancellationToken);
-        var clusters = serverFormat < FormatFeature.KubernetesClusters
-            ? []
-            : await client.KubeClusters.ListAsync(cancellationToken).Take(KubernetesCluster.MaxClustersPerTenant).ToListAsync(cancellationToken);
-        var databases = serverFormat < FormatFeature.Databases
-            ? []
-            : await client.Databases.ListAsync(cancellationToken).Take(InventoryDatabase.MaxDatabasesPerTenant).ToListAsync(cancellationToken);
-        var clouds = serverFormat < FormatFeature.Clouds
-            ? []
-            : await client.Clouds.ListAsync(cancellationToken).Take(InventoryCloud.MaxCloudsPerTenant).ToListAsync(cancellationToken);
+        var clusters = await ListTargetsAsync(client.KubeClusters.ListAsync(cancellationToken), KubernetesCluster.MaxClustersPerTenant);
+        var databases = await ListTargetsAsync(client.Databases.ListAsync(cancellationToken), InventoryDatabase.MaxDatabasesPerTenant);
+        var clouds = await ListTargetsAsync(client.Clouds.ListAsync(cancellationToken), InventoryCloud.MaxCloudsPerTenant);
         var onCall = policy.HasRequirements ? (await client.OnCall.GetAsync(cancellationToken)).Items : [];
         return new()
         {
@@ -123,6 +116,19 @@ internal sealed record UpgradePlanner
         // A run does not record whether its mode was requested, and a requested mode turns off automatic approvals.
         var mode = PlannerInputConverter.ParseName<ValidationMode>(run.ValidationMode);
         return compiled.Plan is { } plan && plan.ValidationMode != mode ? PlanCompiler.Compile(request with { Mode = mode }) : compiled;
+    }
+
+    /// <summary>A server that has no route for a kind of target has no such targets.</summary>
+    private static async Task<List<T>> ListTargetsAsync<T>(IAsyncEnumerable<T> targets, int maxCount)
+    {
+        try
+        {
+            return await targets.Take(maxCount).ToListAsync();
+        }
+        catch (CliFailureException error) when (error.Code == Wire.ApiError.NotFound)
+        {
+            return [];
+        }
     }
 
     private static RunbookOrigin? ToOrigin(ApiModel origin) => origin.Exists ? PlannerInputConverter.Parse<RunbookOrigin>(origin) : null;

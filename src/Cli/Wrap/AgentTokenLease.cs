@@ -29,14 +29,7 @@ internal sealed class AgentTokenLease : IAsyncDisposable
     {
         if ((await call.Client.Me.GetAsync(call.CancellationToken)).Source == "agent")
             return null;
-        try
-        {
-            return new(call, await call.Client.AgentTokens.PostAsync(new AgentTokenRequest { Agent = agent }, call.CancellationToken));
-        }
-        catch (CliFailureException error) when (error.Code == ApiError.NotFound)
-        {
-            throw CliFailureException.WithCode("server_too_old", "this server cannot issue a token for an agent. Upgrade it.");
-        }
+        return new(call, await call.Client.AgentTokens.PostAsync(new AgentTokenRequest { Agent = agent }, call.CancellationToken));
     }
 
     /// <summary>Uses the time of day, which unlike a timer advances while a laptop sleeps.</summary>

@@ -39,6 +39,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             - List endpoints accept `limit` (1 to 200, default 50) and `cursor`, and return `items` and `next_cursor`.
             - Versioned objects have an `ETag`. Send it as `If-Match` to avoid overwriting a concurrent change. With `If-None-Match: *`, saving a runbook never replaces one.
             - For distributed tracing, the server accepts and returns the W3C `traceparent` header.
+            - Responses state the server's version in `Cavra-Version`, and its data format in `Cavra-Format`. A proxy must pass both on to the CLI.
 
             ## Clients
 

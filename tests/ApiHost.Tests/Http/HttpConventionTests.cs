@@ -1,6 +1,8 @@
 using System.Net;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Installation.Runtime;
+using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.ApiHost.Tests.Http;
 
@@ -133,6 +135,16 @@ public sealed class HttpConventionTests(ApiFixture fixture)
         var response = await _operator.GetAsync(SessionsPath, ("traceparent", "00-zzz"));
         response.Status.ShouldBe(200);
         response.Headers["traceparent"].Length.ShouldBe(55);
+    }
+
+    [Theory]
+    [InlineData("/api/v1/me")]
+    [InlineData("/api/v1/no-such-route")]
+    public async Task Response_AnyStatus_StatesTheVersionAndFormat(string path)
+    {
+        var response = await _operator.GetAsync(path);
+        response.Headers["Cavra-Version"].ShouldBe(ProductVersion.Number);
+        response.Headers["Cavra-Format"].ShouldBe($"{FormatLevel.Newest}");
     }
 
     [Theory]

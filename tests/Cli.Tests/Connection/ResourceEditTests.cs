@@ -53,7 +53,8 @@ public sealed class ResourceEditTests
     {
         await using var api = (await StandInApi.StartAsync())
             .AddResponse(Get, """{"name":"web-1","new_setting":[1],"new_state":"up","version":1}""")
-            .AddResponse(Put, """{"code":"validation_failed","errors":{"new_state":["is not a known field"]}}""", 400).AddResponse(Put, "{}");
+            .AddResponse(Put, """{"code":"validation_failed","errors":{"new_state":["is not a known field"]},"cause":{"kind":"unknown_fields","names":["new_state"]}}""", 400)
+            .AddResponse(Put, "{}");
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("host", "edit", "web-1", "--port", "23")).ShouldBe(0, cli.Error);
@@ -62,10 +63,10 @@ public sealed class ResourceEditTests
     }
 
     [Fact]
-    public async Task Edit_OlderServerLacksNamedSetting_Fails()
+    public async Task Edit_ServerRejectsNamedSetting_Fails()
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse(Get, """{"version":1}""")
-            .AddResponse(Put, """{"code":"validation_failed","errors":{"key_exchange":["is not a known field"]}}""", 400);
+            .AddResponse(Put, """{"code":"validation_failed","errors":{"key_exchange":["is not a known field"]},"cause":{"kind":"unknown_fields","names":["key_exchange"]}}""", 400);
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("host", "edit", "web-1", "--key-exchange", "curve25519-sha256")).ShouldBe(1);

@@ -29,19 +29,6 @@ public sealed class DoCommandStreamTests
         posts[1].IdempotencyKey.ShouldNotBeNull().ShouldBe(posts[0].IdempotencyKey);
     }
 
-    [Fact]
-    public async Task Do_ServerDoesNotKnowDiffs_AsksAgainWithoutOne()
-    {
-        await using var api = (await StandInApi.StartAsync())
-            .AddResponse("POST " + CommandsPath, """{"code":"validation_failed","detail":"No.","errors":{"diff":["is unknown"]}}""", 400);
-        using var cli = new CliTestHarness(api);
-
-        await cli.RunAsync("do", "--run", "3", "--", "uptime");
-
-        api.Requests.Where(request => request.Method == "POST").Select(request => request.Body.Contains("diff", StringComparison.Ordinal))
-            .ShouldBe([true, false]);
-    }
-
     [Theory]
     [InlineData("workers 8\n")]
     [InlineData("no final newline")]

@@ -12,9 +12,7 @@ public sealed class InvestigationCommandTests
     public async Task Do_ForwardsCommandOutputAndExitCode()
     {
         await using var api = (await StandInApi.StartAsync())
-            .AddResponse("GET /api/v1/me", """{"subject":"ann"}""")
-            .AddResponse("GET " + InvestigationsPath, $$"""{"items":[{{OwnInvestigationJson}},{"investigation_id":8,"ticket_id":"INC-0","people":["bob"]}],"next_cursor":null}""")
-            .AddResponse($"POST {InvestigationsPath}/9/commands", ApiResponseSamples.BuildSession("queued", lastEvent: 1), 201)
+            .AddResponse("POST /api/v1/commands", ApiResponseSamples.BuildSession("queued", lastEvent: 1), 201)
             .AddResponse("GET /api/v1/executions/7", ApiResponseSamples.BuildSession("failed", lastEvent: 5).Replace("\"exit_code\":0", "\"exit_code\":3", StringComparison.Ordinal))
             .AddEventScript(async connection =>
             {
@@ -30,13 +28,15 @@ public sealed class InvestigationCommandTests
         (await cli.RunAsync("do", "--hosts", "role=web", "--rollback", "ls", "--", "grep", "a b", "/x")).ShouldBe(3, cli.Error);
 
         cli.Out.ShouldBe("one\ntwo\n");
-        api.GetSingleRequest("POST", $"{InvestigationsPath}/9/commands").Body.ShouldBe("""{"command":"grep \u0027a b\u0027 /x","rollback":"ls","hosts":["role=web"],"diff":true}""");
+        api.GetSingleRequest("POST", "/api/v1/commands").Body
+            .ShouldBe("""{"command":"grep \u0027a b\u0027 /x","rollback":"ls","hosts":["role=web"],"diff":true,"use_joined":true}""");
     }
 
     [Fact]
     public async Task Do_MultipleInvestigations_RequiresTicketOption()
     {
         await using var api = (await StandInApi.StartAsync())
+            .AddResponse("POST /api/v1/commands", """{"code":"validation_failed","errors":{"ticket_id":["is required"]}}""", 400)
             .AddResponse("GET /api/v1/me", """{"subject":"ann"}""")
             .AddResponse("GET " + InvestigationsPath, $$"""{"items":[{{OwnInvestigationJson}},{"investigation_id":8,"ticket_id":"INC-0","people":["bob","ann"]}],"next_cursor":null}""");
         using var cli = new CliTestHarness(api);

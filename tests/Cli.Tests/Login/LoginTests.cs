@@ -9,7 +9,7 @@ namespace Cavra.Actors.Cli.Tests.Login;
 public sealed class LoginTests
 {
     private const string Me = """{"subject":"ann","tenant":"acme","roles":["operator"]}""";
-    private const string Unauthorized = """{"code":"unauthorized","detail":"Send a valid token. The token was rejected: its claim aud is wrong."}""";
+    private const string Unauthorized = """{"code":"unauthorized","cause":{"kind":"token_rejected","reason":"its claim aud is wrong"}}""";
     private const string FirstTokens = """{"access_token":"access-1","id_token":"id-1","refresh_token":"refresh-1","expires_in":3600}""";
 
     [Theory]

@@ -11,7 +11,7 @@ public sealed class ProviderQuirkTests : IAsyncLifetime
     private const string Me = """{"subject":"ann","tenant":"acme","roles":["operator"]}""";
     private const string Expiring = """{"access_token":"access-1","id_token":"id-1","refresh_token":"refresh-1","expires_in":1}""";
     private const string Renewed = """{"access_token":"access-2","refresh_token":"refresh-2","expires_in":3600}""";
-    private const string Expired = """{"code":"unauthorized","detail":"The token was rejected: its claim exp shows that it expired at noon."}""";
+    private const string Expired = """{"code":"unauthorized","cause":{"kind":"token_expired","reason":"it expired at noon"}}""";
     private readonly CliTestHarness _cli = new();
     private StandInApi _api = null!;
 

@@ -11,7 +11,8 @@ namespace Cavra.Actors.Cli.Tests.Refusals;
 public sealed class NextStepTests
 {
     private const string Unlisted = """
-        {"code":"policy_denied","runbook_id":"rb-a","rules":[{"id":"scope.allow-list","reason":"zfs is not on the allow-list of prod-standard."}],
+        {"code":"policy_denied","runbook_id":"rb-a","cause":{"kind":"unlisted_program","profile":"prod-standard"},
+         "rules":[{"id":"scope.allow-list","reason":"zfs is not on the allow-list of prod-standard."}],
          "detail":"Step 1 (A) is denied: zfs is not on the allow-list of prod-standard. To allow it, add it to `allow` in data.yaml (line 3)."}
         """;
 
@@ -40,8 +41,8 @@ public sealed class NextStepTests
         using var api = new ApiClient(new(new("http://127.0.0.1:1"), "t") { IsDevelopment = line.Contains("--as", StringComparison.Ordinal) }, context.Delay, _ => { });
         var call = new ApiCommandContext(context, api, new CliOutputPrinter(context, false), CliApplication.Parse(root, line.Split(' ')), default);
 
-        // Only an import can be refused as an import.
-        foreach (var code in ApiError.All.Except(OtherClientsCodes)
+        // Only an import can be refused as an import. No server sends cluster_upgrading, whose code stays reserved.
+        foreach (var code in ApiError.All.Except(OtherClientsCodes).Where(c => c != "cluster_upgrading")
             .Where(c => c != ApiError.HostsNotImported || line.Contains("import", StringComparison.Ordinal)))
         {
             var steps = NextStepCatalog.FindSteps(code, new RefusedCommand(call, default));
@@ -56,9 +57,9 @@ public sealed class NextStepTests
     }
 
     [Theory]
-    [InlineData("run start rb-a -p dev-flex -t T-1 -i a=it's+b", """{"code":"hosts_invalid","detail":"Step 1: Host w belongs to prod, but this run is in dev."}""",
+    [InlineData("run start rb-a -p dev-flex -t T-1 -i a=it's+b", """{"code":"hosts_invalid","cause":{"kind":"wrong_environment","names":["w"],"environments":["prod"]}}""",
         @"cavra run start rb-a -t T-1 -i 'a=it'\''s b' --env prod")]
-    [InlineData("run start -t T-1 rb-a -p dev-flex", """{"code":"inputs_invalid","detail":"The input path is required.","errors":{"inputs.path":["is required."]}}""",
+    [InlineData("run start -t T-1 rb-a -p dev-flex", """{"code":"inputs_invalid","cause":{"kind":"missing_inputs","names":["path"]}}""",
         "cavra run start rb-a -t T-1 -p dev-flex --input path=VALUE")]
     [InlineData("run start rb-a -p prod-standard -t T-1 -i a=b", Unlisted, "cavra policy suggest rb-a -i a=b --profile prod-standard --propose")]
     [InlineData("run start rb-a -p dev-flex -t T-1 --emergency down", """{"code":"emergency_refused","detail":"No."}""", "cavra run start rb-a -p dev-flex -t T-1")]
@@ -67,13 +68,13 @@ public sealed class NextStepTests
         @"cavra policy suggest --command 'zfs get '\''a b'\''' --hosts web-1 --env prod --propose")]
     [InlineData("do --run 7 rm -f a", """{"code":"rollback_required","detail":"No."}""", "cavra do --run 7 --no-rollback 'No command undoes it' -- rm -f a")]
     [InlineData("do --run 7 -- kubectl delete pod a", """{"code":"rollback_required","detail":"No."}""", "cavra do --run 7 --rollback auto -- kubectl delete pod a")]
-    [InlineData("do --run 7 --hosts wbe-1 uptime", """{"code":"hosts_invalid","detail":"Host wbe-1 is not in the inventory. Did you mean web-1?"}""",
+    [InlineData("do --run 7 --hosts wbe-1 uptime", """{"code":"hosts_invalid","cause":{"kind":"unknown_target","names":["wbe-1"],"suggestion":"web-1"}}""",
         "cavra do --run 7 --hosts web-1 -- uptime")]
-    [InlineData("run start rb-a -p prod-standard -t T-1", """{"code":"environment_not_allowed","detail":"rb-a can only run in dev, staging, so no."}""",
+    [InlineData("run start rb-a -p prod-standard -t T-1", """{"code":"environment_not_allowed","cause":{"kind":"environment_choice","environments":["dev","staging"]}}""",
         "cavra run start rb-a -t T-1 --env staging")]
     [InlineData("do --run 7 reboot",
-        """{"code":"policy_denied","detail":"Not on the allow-list of prod-standard. See rule a in p.yaml.","rules":[{"id":"scope.allow-list"}]}""", "cavra policy show")]
-    [InlineData("do --run 7 -t auto:a uptime", """{"code":"forbidden","detail":"Only ann can run commands in auto:a."}""", "cavra do --run 7 -- uptime")]
+        """{"code":"policy_denied","cause":{"kind":"deny_rule","names":["a"]},"rules":[{"id":"scope.allow-list"}]}""", "cavra policy show")]
+    [InlineData("do --run 7 -t auto:a uptime", """{"code":"forbidden","cause":{"kind":"personal_investigation"}}""", "cavra do --run 7 -- uptime")]
     [InlineData("do --run 7 reboot", """{"code":"quorum_unsatisfiable","quorum":"1 of approver"}""", "cavra user invite EMAIL --role approver")]
     [InlineData("do --run 7 reboot", """{"code":"quorum_unsatisfiable","detail":"Too complex."}""", "cavra policy show")]
     [InlineData("run cancel 7", "{}", "cavra run cancel 7 --reason TEXT")]

@@ -2,12 +2,12 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Runs;
 
-/// <summary>Tests what the CLI sends and advises when a ticket or an environment is omitted, also to servers of earlier releases.</summary>
+/// <summary>Tests what the CLI sends and advises when a ticket or an environment is omitted.</summary>
 public sealed class EnvironmentInferenceCommandTests
 {
     private const string Start = "POST /api/v1/executions";
     private const string Commands = "POST /api/v1/commands";
-    private const string WrongHosts = """{"code":"hosts_invalid","detail":"Host web-1 belongs to prod, but this run is in dev."}""";
+    private const string WrongHosts = """{"code":"hosts_invalid","detail":"Host web-1 belongs to prod, but this run is in dev.","cause":{"kind":"wrong_environment","names":["web-1"],"environments":["prod"]}}""";
     private const string TicketRequired = """{"code":"ticket_required","detail":"Step 1 needs a ticket. Specify one with 'ticket_id'."}""";
 
     [Fact]
@@ -24,10 +24,10 @@ public sealed class EnvironmentInferenceCommandTests
     }
 
     [Fact]
-    public async Task RunStart_OldServerCannotInfer_ReportsTheProblemInDev()
+    public async Task RunStart_ServerCannotInfer_ReportsTheProblemInDev()
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse(Start, WrongHosts, 422)
-            .AddResponse(Start, """{"code":"validation_failed","errors":{"ticket_id":["is required"],"infer_environment":["is unknown"]}}""", 400);
+            .AddResponse(Start, """{"code":"environment_profile_not_derivable"}""", 422);
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("run", "start", "rb-x")).ShouldBe(1);
@@ -36,12 +36,10 @@ public sealed class EnvironmentInferenceCommandTests
         cli.Error.ShouldContain("--env prod");
     }
 
-    [Theory]
-    [InlineData(TicketRequired, 422)]
-    [InlineData("""{"code":"validation_failed","errors":{"ticket_id":["is required"],"environment":["is unknown"]}}""", 400)]
-    public async Task RunStart_TicketRequired_PrintsTheCommandWithoutTheToken(string problem, int status)
+    [Fact]
+    public async Task RunStart_TicketRequired_PrintsTheCommandWithoutTheToken()
     {
-        await using var api = (await StandInApi.StartAsync()).AddResponse(Start, problem, status);
+        await using var api = (await StandInApi.StartAsync()).AddResponse(Start, TicketRequired, 422);
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("run", "start", "rb-x", "--env", "prod", "--token=planted-value", "--reason", "a b")).ShouldBe(ExitCodes.Usage);
@@ -64,19 +62,18 @@ public sealed class EnvironmentInferenceCommandTests
     }
 
     [Theory]
-    [InlineData(TicketRequired, 422, "cavra do --hosts web-1 --ticket TICKET -- touch 'a b'")]
-    [InlineData("""{"code":"environment_profile_not_derivable","environments":"staging, prod"}""", 422, "cavra do --hosts web-1 --env prod -- touch 'a b'")]
-    [InlineData("""{"code":"not_found"}""", 404, "cavra investigate TICKET")]
-    public async Task Do_NoInvestigation_LeavesItToTheServerAndPrintsTheFix(string problem, int status, string fix)
+    [InlineData(TicketRequired, "cavra do --hosts web-1 --ticket TICKET -- touch 'a b'")]
+    [InlineData("""{"code":"environment_profile_not_derivable","environments":"staging, prod"}""", "cavra do --hosts web-1 --env prod -- touch 'a b'")]
+    public async Task Do_NoInvestigation_LeavesItToTheServerAndPrintsTheFix(string problem, string fix)
     {
         await using var api = (await StandInApi.StartAsync())
-            .AddResponse("GET /api/v1/investigations", """{"items":[],"next_cursor":null}""").AddResponse(Commands, problem, status);
+            .AddResponse("GET /api/v1/investigations", """{"items":[],"next_cursor":null}""").AddResponse(Commands, problem, 422);
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("do", "--hosts", "web-1", "--", "touch", "a b")).ShouldNotBe(0);
 
         cli.Error.ShouldContain(fix);
-        api.Requests.Count.ShouldBe(status == 404 ? 3 : 1);
+        api.Requests.Count.ShouldBe(1);
     }
 
     [Fact]
@@ -168,7 +165,7 @@ public sealed class EnvironmentInferenceCommandTests
     public async Task Investigate_NewTicketWithoutEnvironment_PrintsTheCommandWithOne()
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/investigations", """{"items":[],"next_cursor":null}""")
-            .AddResponse("POST /api/v1/investigations", """{"code":"validation_failed","detail":"no investigation of this ticket is open"}""", 400);
+            .AddResponse("POST /api/v1/investigations", """{"code":"validation_failed","cause":{"kind":"no_open_investigation"}}""", 400);
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("investigate", "INC-1", "-r", "slow")).ShouldBe(ExitCodes.Usage, cli.Error);
@@ -181,28 +178,12 @@ public sealed class EnvironmentInferenceCommandTests
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse(
             "PUT /api/v1/schedules/nightly",
-            """{"code":"validation_failed","errors":{"environment_profile":["rb-x supports several environments (staging, prod)."]}}""", 400);
+            """{"code":"validation_failed","errors":{"environment_profile":["rb-x supports several environments (staging, prod)."]},"cause":{"kind":"environment_choice","environments":["staging","prod"]}}""", 400);
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("schedule", "add", "nightly", "--runbook", "rb-x", "--every", "1h")).ShouldBe(1);
 
         cli.Error.ShouldContain("--every 1h --env staging\n");
-    }
-
-    [Fact]
-    public async Task ScheduleAdd_OldServer_SendsTheProfileInstead()
-    {
-        const string Route = "PUT /api/v1/schedules/nightly";
-        await using var api = (await StandInApi.StartAsync())
-            .AddResponse(Route, """{"code":"validation_failed","errors":{"environment":["is unknown"]}}""", 400)
-            .AddResponse(Route, """{"name":"nightly"}""", 201);
-        using var cli = new CliTestHarness(api);
-
-        (await cli.RunAsync("schedule", "add", "nightly", "--runbook", "rb-x", "--every", "1h", "--env", "staging", "-o", "json")).ShouldBe(0, cli.Error);
-
-        api.Requests.First().Body.ShouldContain("\"environment\":\"staging\"");
-        api.Requests.Last().Body.ShouldContain("\"environment_profile\":\"staging-standard\"");
-        api.Requests.Last().Body.ShouldNotContain("\"environment\":");
     }
 
     private static async Task<string> ValidateAsync(string devAndStagingPlan, string prodPlan)

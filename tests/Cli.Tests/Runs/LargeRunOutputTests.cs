@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Runs;
 
-/// <summary>Verifies that the CLI uses the brief form for text output, and the full form for JSON output and with earlier servers.</summary>
+/// <summary>Verifies that the CLI uses the brief form for text output, and the full form for JSON output.</summary>
 public sealed class LargeRunOutputTests
 {
     private const string GetRunRoute = "GET /api/v1/executions/7";
@@ -53,7 +53,7 @@ public sealed class LargeRunOutputTests
     public async Task LargeRun_WithPreviews_CountsThemAsPartOfTheirSteps(string command, string expected)
     {
         var run = JsonNode.Parse(BriefRun)!;
-        run["steps"]!.AsArray().Add(JsonNode.Parse("""{"step_number":2,"name":"What would change: Edit","state":"succeeded","is_preview":true}"""));
+        run["steps"]!.AsArray().Add(JsonNode.Parse("""{"step_number":2,"name":"What would change: Edit","state":"succeeded","is_preview":true,"serves_step":3}"""));
         run["summary"]!["without_previews"] = JsonNode.Parse("""[{"state":"succeeded","count":8999},{"state":"failed","count":1}]""");
         run["summary"]!["hosts"]![0]!["preview_count"] = 1;
         run["summary"]!["hosts"]![0]!["previews_done"] = 1;
@@ -69,19 +69,6 @@ public sealed class LargeRunOutputTests
 
         cli.Out.ReplaceLineEndings(" ").ShouldMention(expected);
         cli.Out.ShouldNotContain("What would change");
-    }
-
-    [Fact]
-    public async Task RunShow_ServerWithoutBriefForm_RequestsFullForm()
-    {
-        await using var api = (await StandInApi.StartAsync())
-            .AddResponse(GetRunRoute, """{"code":"validation_failed","errors":{"view":["is not a parameter here"]}}""", 400)
-            .AddResponse(GetRunRoute, ApiResponseSamples.BuildSession("completed", lastEvent: 7));
-        using var cli = new CliTestHarness(api);
-
-        (await cli.RunAsync("run", "show", "7")).ShouldBe(0, cli.Error);
-
-        api.Requests.Select(r => r.IsBrief).ShouldBe([true, false]);
     }
 
     [Fact]
@@ -144,7 +131,7 @@ public sealed class LargeRunOutputTests
     }
 
     [Fact]
-    public async Task RunLogs_ServerWithoutStepsRoute_PrintsLogsWithoutNames()
+    public async Task RunLogs_StepNamesFailToLoad_PrintsLogsWithoutNames()
     {
         var events = $$"""{"events":[{{BuildOutputEvent(1, step: 4950)}},{{BuildOutputEvent(2, step: 6000)}}],"next":2}""";
         await using var api = (await StandInApi.StartAsync())
@@ -158,15 +145,15 @@ public sealed class LargeRunOutputTests
     }
 
     [Fact]
-    public async Task RunHosts_ServerWithoutRoute_ExplainsAlternative()
+    public async Task RunHosts_UnknownRun_ReportsThat()
     {
-        await using var api = (await StandInApi.StartAsync()).AddResponse(GetRunRoute, ApiResponseSamples.BuildSession("completed", lastEvent: 7));
+        await using var api = await StandInApi.StartAsync();
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("run", "hosts", "7", "--state", "failed")).ShouldBe(1);
 
         api.GetSingleRequest("GET", "/api/v1/executions/7/hosts?limit=50&state=failed");
-        cli.Error.ShouldMention("server is too old");
+        cli.Error.ShouldMention("not_found");
     }
 
     private static string BuildOutputEvent(int id, int step) =>

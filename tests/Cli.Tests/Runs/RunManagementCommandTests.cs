@@ -49,6 +49,7 @@ public sealed class RunManagementCommandTests
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/executions/7/approve", ApiResponseSamples.BuildSession("executing"));
         api.AddResponse("GET /api/v1/executions/7", ApiResponseSamples.BuildSession("waiting_for_approval"));
+        api.AddResponse("GET /api/v1/approvals", """{"items":[]}""");
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync(verb, "7", "--step", "2", "--notes", "looked at it", "--digest", "d1")).ShouldBe(0, cli.Error);
@@ -67,6 +68,7 @@ public sealed class RunManagementCommandTests
                 ApiResponseSamples.BuildSession("waiting_for_approval", approvals: $"[{ApiResponseSamples.BuildApproval(1, "approved")},{ApiResponseSamples.BuildApproval(2)}]")
             )
             .AddResponse("POST /api/v1/executions/7/approve", ApiResponseSamples.BuildSession("waiting_for_approval", approvals: $"[{ApiResponseSamples.BuildApproval(2)}]"));
+        api.AddResponse("GET /api/v1/approvals", """{"items":[]}""");
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("approve", "7")).ShouldBe(0, cli.Error);
@@ -79,6 +81,7 @@ public sealed class RunManagementCommandTests
     public async Task Approve_NoPendingApproval_PrintsError()
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/executions/7", ApiResponseSamples.BuildSession("executing"));
+        api.AddResponse("GET /api/v1/approvals", """{"items":[]}""");
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("approve", "7")).ShouldBe(1);
@@ -95,7 +98,7 @@ public sealed class RunManagementCommandTests
             {"items":[{"approval_id":"appr-7-1","session_id":7,"ticket_id":"INC-1","runbook_id":"rb-x","title":"Clean","step_numbers":[2,3],"commands":["set -eu\nrm -f /work/one\u001b[8m","df -h"],
              "digest":"d","blast_radius":"medium","environment":"dev","quorum":"1 of sre","votes":[],"seconds_left":125,"state":"notified","eligible":false,"ineligible_reason":"self_approval",
              "requested_by":"account:triage","origin":{"source":"agent","name":"triage","reason":"the disk is full\nsince 3:00"},"requester_problem":"The account triage is disabled: leaked","rules":[{"id":"gate.critical","reason":"Step 2 is critical."}],
-             "steps":[{"step_number":2,"rollback":{"command":["cp","a b","c"]},"writable":["/srv/one"],"network":["db-1:5432"],"targets":["host:db-1"],"credentials":["cred-db"]},{"step_number":3,"irreversible":true,"effect":{"action":"change","reversal":"none","preview":"none","users":[]}}]}],"next_cursor":null}
+             "steps":[{"step_number":2,"rollback":{"command":["cp","a b","c"]},"writable":["/srv/one"],"network":["db-1:5432"],"targets":["host:db-1"],"credentials":["cred-db"],"effect":{"action":"change","reversal":"command","preview":"none","users":[]}},{"step_number":3,"irreversible":true,"effect":{"action":"change","reversal":"none","preview":"none","users":[]}}]}],"next_cursor":null}
             """);
         using var cli = new CliTestHarness(api);
 
@@ -256,17 +259,6 @@ public sealed class RunManagementCommandTests
                 """);
             cli.Out.ShouldNotContain("rollback");
         }
-    }
-
-    [Fact]
-    public async Task RunShow_PausedOnOlderServer_PointsToDirectiveHelp()
-    {
-        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/executions/7", ApiResponseSamples.BuildSession("paused", "step_failed"));
-        using var cli = new CliTestHarness(api);
-
-        (await cli.RunAsync("run", "show", "7")).ShouldBe(0, cli.Error);
-
-        cli.Out.ShouldContain("run directive --help");
     }
 
     [Theory]

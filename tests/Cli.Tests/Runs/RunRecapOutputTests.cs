@@ -8,8 +8,6 @@ public sealed class RunRecapOutputTests
     [InlineData(""" "recap":{"cause":{"heading":"Vetoed","by":"anna","detail":"not now"}} """, "Vetoed by anna ... not now")]
     [InlineData(""" "recap":{"undo":{"status":"frozen","label":"Frozen","detail":"by policy"}} """, "frozen by policy")]
     [InlineData(""" "recap":{"undo":{"label":"Reversible"}},"undoable_until":"2999-01-08T10:00:00Z" """, "reversible until 2999-01-08 ... undo 7")]
-    [InlineData(""" "undoable_until":"2999-01-08T10:00:00Z" """, "2999-01-08 ... undo 7")]
-    [InlineData(""" "undone_by":9 """, "undone by run 9")]
     [InlineData(""" "steps":[{"step_number":1,"state":"failed","detail":"disk full"}] """, "step 1 failed ... disk full")]
     public async Task Show_WithOrWithoutARecap_PrintsWhatTheServerSent(string fields, string expected)
     {

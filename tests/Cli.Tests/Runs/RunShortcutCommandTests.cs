@@ -12,7 +12,8 @@ public sealed class RunShortcutCommandTests
     private const string Continues = """ "directives":[{"directive":"resume","effect":"continue with step 2","steps":[]}], """;
 
     private const string MissingInputs = """
-        {"code":"inputs_invalid","detail":"Inputs are required.","errors":{"inputs.mode":["is required."],"inputs.zip":["is required."]}}
+        {"code":"inputs_invalid","detail":"Inputs are required.","errors":{"inputs.mode":["is required."],"inputs.zip":["is required."]},
+         "cause":{"kind":"missing_inputs","names":["mode","zip"]}}
         """;
 
     private const string Approvals = """
@@ -58,20 +59,6 @@ public sealed class RunShortcutCommandTests
     }
 
     [Fact]
-    public async Task Resume_OlderServerRejectsTheField_IsSentAgainWithoutIt()
-    {
-        await using var api = (await StandInApi.StartAsync())
-            .AddResponse("GET " + RunPath, BuildSession("paused", null, extraFields: Continues))
-            .AddResponse($"POST {RunPath}/directive", """{"code":"validation_failed","errors":{"fail_if_rejected":["is unknown"]}}""", 400)
-            .AddResponse($"POST {RunPath}/directive", BuildSession());
-        using var cli = new CliTestHarness(api);
-
-        (await cli.RunAsync("run", "resume", "7", "-r", "why")).ShouldBe(0, cli.Error);
-
-        api.Requests.Last(r => r.Method == "POST").Body.ShouldNotContain("fail_if_rejected");
-    }
-
-    [Fact]
     public async Task Resume_RunStillWaitsForApproval_SendsNoDirective()
     {
         await using var api = (await StandInApi.StartAsync())
@@ -100,25 +87,6 @@ public sealed class RunShortcutCommandTests
         (await cli.RunAsync("run", "show", "INC-2")).ShouldBe(exitCode, cli.Error);
 
         api.Requests.Count.ShouldBe(exitCode == 0 ? 2 : 1);
-    }
-
-    [Theory]
-    [InlineData(200, "", "prod-critical")]
-    [InlineData(422, "inputs_invalid", "prod-critical")]
-    [InlineData(422, "environment_profile_not_derivable", "prod-standard")]
-    [InlineData(500, "internal", null)]
-    public async Task EnvProd_OldServer_NeverSelectsWeakerProfileThanServerDerives(int status, string code, string? profile)
-    {
-        await using var api = (await StandInApi.StartAsync())
-            .AddResponse("POST /api/v1/executions/preview", $$"""{"code":"{{code}}"}""", status)
-            .AddResponse("POST /api/v1/executions", """{"code":"validation_failed","errors":{"environment":["is not a known field"]}}""", 400)
-            .AddResponse("POST /api/v1/executions", BuildSession());
-        using var cli = new CliTestHarness(api);
-
-        await cli.RunAsync("run", "start", "rb-x", "-t", "T-1", "--env", "prod");
-
-        GetStartRequests(api).Skip(1)
-            .Select(body => new Client.ApiValue(body)["environment_profile"].Text).SingleOrDefault().ShouldBe(profile);
     }
 
     [Fact]
@@ -244,11 +212,14 @@ public sealed class RunShortcutCommandTests
     [InlineData(false, "a\n", 0)]
     public async Task Approve_WhileThePreviewRuns_WaitsAndAsksOnlyAtATerminal(bool isTerminal, string input, int votes)
     {
+        const string ApprovalsOfRun = """
+            {"items":[{"session_id":7,"eligible":true,"approval_id":"appr-7-2","digest":"d2","step_numbers":[2],"commands":["rm -f /work/x"]}]}
+            """;
         const string Pending = """[{"approval_id":"appr-7-2","state":"pending","step_numbers":[2]}]""";
         await using var api = (await StandInApi.StartAsync())
             .AddResponse($"GET {RunPath}", BuildSession("executing"))
             .AddResponse($"GET {RunPath}", BuildSession("waiting_for_approval", approvals: Pending))
-            .AddResponse("GET /api/v1/approvals", Approvals)
+            .AddResponse("GET /api/v1/approvals", ApprovalsOfRun)
             .AddResponse($"POST {RunPath}/approve", BuildSession());
         using var cli = new CliTestHarness(api) { IsTerminal = isTerminal, CanPrompt = isTerminal, Input = input };
 

@@ -23,7 +23,7 @@ public sealed class RunShowCommandTests
     }
 
     [Theory]
-    [InlineData("""{"state":"executing","detail":"waiting for locked targets: host:a is locked by run 3"}""", "state +running \\(blocked\\)\n")]
+    [InlineData("""{"state":"executing","waits_for_lock":true}""", "state +running \\(blocked\\)\n")]
     [InlineData("""{"state":"cancelled","reason":"cancelled_by_operator","stopped_by":"ada"}""", "state +cancelled by ada\n")]
     [InlineData("""{"state":"rollback","reason":"rolled_back"}""", "state +rolling back\n")]
     [InlineData("""{"state":"failed","reason":"rolled_back","steps":[{"step_number":1}]}""", "state +rolled back\n")]

@@ -292,7 +292,7 @@ public sealed class RunStartCommandTests
             "POST /api/v1/executions/preview",
             """
             {"runbook_id":"rb-x","runbook_version":1,"environment_profile":"prod-standard","validation_mode":"per_step","startable":false,"problems":[{"code":"rollback_required","detail":"step 1 has no rollback"}],"point_of_no_return":1,
-             "steps":[{"step_number":1,"name":"Drop","phase":"main","command":["psql","-c","drop table x"],"verdict":"require_approval","rules":[{"id":"two-key","reason":"destructive"}],"reason":"needs two keys","gate":{"quorum":"2 of approver","automatic":false,"eligible":["bob","eve"]},"irreversible":true,
+             "steps":[{"step_number":1,"name":"Drop","phase":"main","command":["psql","-c","drop table x"],"verdict":"require_approval","rules":[{"id":"two-key","reason":"destructive"}],"reason":"needs two keys","gate":{"quorum":"2 of approver","automatic":false,"eligible":["bob","eve"]},"irreversible":true,"effect":{"action":"change","reversal":"none","preview":"none"},
               "sandbox_profile":"prod-standard","controls":["seccomp","cgroup"],"targets":["host:db-1"],"action_budget":{"per_seconds":3600,"max":3,"exhausted":true,"used":[{"target":"host:db-1","count":3}]}}]}
             """);
         using var cli = new CliTestHarness(api);

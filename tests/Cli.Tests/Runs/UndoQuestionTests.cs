@@ -11,23 +11,15 @@ public sealed class UndoQuestionTests
           {"session_id":5,"name":"cp a a.bak","targets":["web-1"],"is_selected":false,"detail":"a copy","selection_id":"5/3"}]}
         """;
 
-    private const string OfferOfEarlierServer = """
-        {"undone":["sed -i s/1/2/ app.conf"],"not_undone":[
-          {"session_id":5,"step_number":3,"name":"cp b b.bak","detail":"a copy","selection_id":"5/3"},
-          {"session_id":5,"step_number":2,"name":"cp a a.bak","detail":"a copy","selection_id":"5/2"},
-          {"session_id":5,"step_number":4,"name":"./check","detail":"it has no automatic undo"}]}
-        """;
-
     [Theory]
-    [InlineData(Offer, true, "\n", "[]", null)]
-    [InlineData(Offer, true, "1 2\n\n", """["5/3"]""", """["5/1"]""")]
-    [InlineData(Offer, true, "all\n\n", """["5/3"]""", null)]
-    [InlineData(Offer, false, "all\n", null, null)]
-    [InlineData(OfferOfEarlierServer, true, "3\n2\n\n", """["5/3"]""", null)]
-    public async Task UndoAll_OnlyAPersonChangesTheSelection(string offer, bool isTerminal, string input, string? added, string? leftOut)
+    [InlineData(true, "\n", "[]", null)]
+    [InlineData(true, "1 2\n\n", """["5/3"]""", """["5/1"]""")]
+    [InlineData(true, "all\n\n", """["5/3"]""", null)]
+    [InlineData(false, "all\n", null, null)]
+    public async Task UndoAll_OnlyAPersonChangesTheSelection(bool isTerminal, string input, string? added, string? leftOut)
     {
         await using var api = (await StandInApi.StartAsync())
-            .AddResponse("POST /api/v1/executions/undo/preview", offer)
+            .AddResponse("POST /api/v1/executions/undo/preview", Offer)
             .AddResponse("POST /api/v1/executions/undo", """{"session_id":7,"state":"completed"}""");
         using var cli = new CliTestHarness(api) { IsTerminal = isTerminal, CanPrompt = isTerminal, Input = input };
 

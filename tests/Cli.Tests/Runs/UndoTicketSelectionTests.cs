@@ -9,7 +9,6 @@ public sealed class UndoTicketSelectionTests
     private const string Change = """{"effect":{"action":"change","reversal":"exact"}}""";
     private const string IrreversibleChange = """{"effect":{"action":"change","reversal":"none"}}""";
     private const string ManualChange = """{"effect":{"action":"unknown","reversal":"command"}}""";
-    private const string StepOfEarlierServer = """{"step_number":1}""";
 
     [Theory]
     [InlineData(Change, Read, "completed", 5)]
@@ -18,7 +17,6 @@ public sealed class UndoTicketSelectionTests
     [InlineData(Change, Read + "," + Change, "completed", 6)]
     [InlineData(Change, IrreversibleChange, "completed", 6)]
     [InlineData(Change, ManualChange, "completed", 6)]
-    [InlineData(Change, StepOfEarlierServer, "completed", 6)]
     [InlineData(Change, "", "completed", 6)]
     [InlineData(Read, Read, "completed", 6)]
     public async Task Undo_TicketWithTwoRuns_SkipsOnlyReads(string olderSteps, string newerSteps, string newerState, int expected)

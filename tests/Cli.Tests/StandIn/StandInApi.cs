@@ -32,6 +32,7 @@ internal sealed class StandInApi : IAsyncDisposable
     private readonly Dictionary<string, (byte[] Bytes, bool Breaks)> _files = [];
     private readonly Lock _lock = new();
     private readonly ConcurrentQueue<Func<StandInEventConnection, Task>> _eventScripts = new();
+    private int _versionProbeCount;
 
     private StandInApi(WebApplication app) => _app = app;
 
@@ -41,6 +42,19 @@ internal sealed class StandInApi : IAsyncDisposable
 
     /// <summary>Headers that are added to every file response.</summary>
     internal Dictionary<string, string> FileHeaders { get; } = [];
+
+    /// <summary>The version headers of every response. Without them, the stand-in is a server of release 1.3.0.</summary>
+    internal Dictionary<string, string> VersionHeaders { get; } = new()
+    {
+        [Wire.ServerVersionHeaders.Version] = "9.9.9",
+        [Wire.ServerVersionHeaders.Format] = $"{Operations.FormatLevel.Newest}",
+    };
+
+    /// <summary>How often the CLI has asked only for the version. <see cref="Requests"/> omits those requests.</summary>
+    internal int VersionProbeCount => _versionProbeCount;
+
+    /// <summary>The response to a request for the version.</summary>
+    internal (int Status, string Body) VersionProbeResponse { get; set; } = (200, """{"subject":"olga","tenant":"acme"}""");
 
     internal static async Task<StandInApi> StartAsync(X509Certificate2? certificate = null)
     {
@@ -105,6 +119,14 @@ internal sealed class StandInApi : IAsyncDisposable
         if (http.WebSockets.IsWebSocketRequest)
         {
             await HandleEventSocketAsync(http);
+            return;
+        }
+        foreach (var (name, value) in VersionHeaders) http.Response.Headers[name] = value;
+        if (http.Request.Headers.CacheControl == "no-cache")
+        {
+            Interlocked.Increment(ref _versionProbeCount);
+            http.Response.StatusCode = VersionProbeResponse.Status;
+            await http.Response.WriteAsync(VersionProbeResponse.Body);
             return;
         }
         using var reader = new StreamReader(http.Request.Body, Encoding.UTF8);

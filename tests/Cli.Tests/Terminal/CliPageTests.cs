@@ -34,6 +34,15 @@ public sealed class CliPageTests
             """);
         foreach (var (heading, names) in GroupedHelpAction.Groups)
             page.Append("- ").Append(heading).Append(": ").AppendJoin(", ", names.Select(name => $"[{name}](#cavra-{name})")).Append('\n');
+        page.Append("""
+
+            ## Server versions
+
+            The CLI works with servers of its own and later releases. If a server has an older data format, commands fail with `server_too_old` and change nothing. Upgrade the server, or use the CLI of its version. `upgrade check`, `backup`, `restore`, `login`, `doctor` and `--version` also work before the upgrade.
+
+            Before its first change on a server, the CLI asks for the version, and notes the server in `~/.cache/cavra/servers`. After you downgrade a server, one more change can therefore reach it.
+
+            """);
         page.Append("\n## Connection options\n\nCommands that connect to a server accept these options.\n\n").Append(TableHeader);
         foreach (var option in commands["approvals"].Options.Where(o => IsConnectionOption(commands["approvals"], o))) page.Append(FormatRow(option));
         page.Append("\n## Output options\n\nCommands that print results accept these options.\n\n").Append(TableHeader);

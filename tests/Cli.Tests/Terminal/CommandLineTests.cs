@@ -164,7 +164,10 @@ public sealed class CommandLineTests
     public async Task ApiError_IsPrintedOnce_WithTraceOnlyForServerErrors(int status, string trace)
     {
         await using var api = (await StandInApi.StartAsync()).AddResponse("POST /api/v1/executions",
-            """{"code":"inputs_invalid","detail":"The input path is required.","errors":{"inputs.path":["is required."]},"trace_id":"t-1"}""", status);
+            """
+            {"code":"inputs_invalid","detail":"The input path is required.","errors":{"inputs.path":["is required."]},"trace_id":"t-1",
+             "cause":{"kind":"missing_inputs","names":["path"]}}
+            """, status);
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("run", "start", "rb-x")).ShouldBe(1);

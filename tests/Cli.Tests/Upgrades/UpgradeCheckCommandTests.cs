@@ -121,21 +121,6 @@ public sealed class UpgradeCheckCommandTests
     }
 
     [Theory]
-    [InlineData("delete configmaps/a in namespace shop", "preview_repeated")]
-    [InlineData("patch configmaps/a in namespace shop", "")]
-    public async Task Check_RunWithKubernetesPreview_IsListedOnlyIfItsWordingChanges(string shown, string expected)
-    {
-        var stored = Store("command: [kubectl, apply, -f, a.yaml], cluster: main, namespace: shop, preview: auto, rollback: auto");
-        await using var api = await StartAsync(stored, preview: null);
-        var steps = FormatStep(1, PlannedPreview.StepNamePrefix + "Work", "succeeded", "1 of approver")
-            + "," + FormatStep(2, "Work", "awaiting_approval", "1 of approver");
-        AddWaitingRun(api, FormatRun(steps, shown));
-        using var cli = new CliTestHarness(api);
-
-        (await CheckAsync(cli)).ShouldBe(expected);
-    }
-
-    [Theory]
     [InlineData("boolean", "typed_variables")]
     [InlineData("string", "")]
     public async Task Check_AfterUpgrade_ListsPlaybookThatLastRanWithUntypedInputs(string type, string expected)
@@ -272,9 +257,9 @@ public sealed class UpgradeCheckCommandTests
     private static string FormatStep(int number, string name, string state, string approval) =>
         $$"""{"step_number":{{number}},"name":"{{name}}","state":"{{state}}","approval_policy":"{{approval}}"}""";
 
-    private static string FormatRun(string steps, string output = "") => $$"""
+    private static string FormatRun(string steps) => $$"""
         {"session_id":7,"runbook_id":"rb-a","runbook_version":1,"runbook_digest":"d","environment_profile":"prod-standard",
-         "validation_mode":"per_step","steps":[{{steps}}],"outputs":{"1":{"stdout_tail":"{{output}}"} } }
+         "validation_mode":"per_step","steps":[{{steps}}] }
         """;
 
     private static string FormatHost(string name) => $$"""

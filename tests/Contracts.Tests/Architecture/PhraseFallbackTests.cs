@@ -36,18 +36,4 @@ public sealed class PhraseFallbackTests
     [InlineData("/etc/a", Reversal.Unknown)]
     public void InferEffect_AutomaticRollback_NeverPromisesAnExactUndo(string restores, Reversal expected) =>
         PhraseFallback.InferEffect(false, false, isRollbackAutomatic: true, [new("restores", restores)]).Reversal.ShouldBe(expected);
-
-    [Theory]
-    [InlineData("hosts_invalid", "Step 1: Host web-1 belongs to prod, but this run is in dev.", "wrong_environment web-1 prod")]
-    [InlineData("hosts_invalid", "Step 1: Host wbe-1 is not in the inventory. Did you mean web-1?", "unknown_target wbe-1 web-1")]
-    [InlineData("environment_not_allowed", "rb-a can only run in dev, staging, so it cannot use prod-standard.", "environment_choice dev staging")]
-    [InlineData("policy_denied", "tool is not on the allow-list of prod-standard. To allow it, add it.", "unlisted_program prod-standard")]
-    [InlineData("policy_denied", "Step 1 (It belongs to prod) is denied: Frozen.", "unknown")]
-    public void InferCause_ReleasedWording_IsRecognized(string code, string message, string expected)
-    {
-        var cause = PhraseFallback.InferCause(code, message, new Dictionary<string, string>());
-
-        string?[] words = [cause.Kind, .. cause.Names, .. cause.Environments, cause.Suggestion, cause.Profile];
-        string.Join(' ', words.OfType<string>()).ShouldBe(expected);
-    }
 }

@@ -54,7 +54,8 @@ public sealed class SingleRequestCommandTests(DefaultInstallationFixture fixture
         };
         var code = await CliApplication.RunAsync(["do", "--hosts", "single", .. options, "--", "uname"], context).WaitAsync(TimeSpan.FromMinutes(2));
         (code, output.ToString()).ShouldBe((0, "Linux\n"), notices.ToString());
-        return (proxy.CountSent(" HTTP/1.1\r\n"), notices.ToString());
+        // Each proxy is a new server to the CLI, which asks once for its version.
+        return (proxy.CountSent(" HTTP/1.1\r\n") - 1, notices.ToString());
     }
 
     private async Task<long> CountAsync(string rows)

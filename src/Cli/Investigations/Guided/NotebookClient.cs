@@ -71,25 +71,15 @@ internal sealed class NotebookClient(ApiCommandContext call, Investigation inves
         return Resource.Commands.Preview.PostAsync(request, call.CancellationToken);
     }
 
-    internal async Task<SessionView> StartAsync(CommandBlock block, BlockOverrides overrides)
+    internal Task<SessionView> StartAsync(CommandBlock block, BlockOverrides overrides)
     {
         var request = CreateRequest(block, overrides);
         // For SQL, this also checks syntax and privileges before anyone is asked.
         request.Diff = request.Database is null ? null : true;
-        try
-        {
-            return await SendAsync(request);
-        }
-        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("diff"))
-        {
-            // A server of an earlier release does not know the field.
-            return await SendAsync(CreateRequest(block, overrides));
-        }
-
-        Task<SessionView> SendAsync(CommandOfHandRequest body) => call.Api.SendAsync<SessionView>(
+        return call.Api.SendAsync<SessionView>(
             new(HttpMethod.Post, Resource.Commands.Path)
             {
-                Body = body.ToContent(),
+                Body = request.ToContent(),
                 IdempotencyKey = Guid.NewGuid().ToString("N"),
                 Prefer = Wire.CommandStreamNames.AttendedPreference,
             },

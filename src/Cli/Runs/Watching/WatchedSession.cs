@@ -251,8 +251,7 @@ internal sealed class WatchedSession
     private long CountSteps(string state) =>
         _totals?.Where(total => total.State == state).Sum(total => total.Count) ?? CountedSteps.Count(s => s.State == state);
 
-    /// <summary>Excludes generated steps, unless the totals of a large run come from an older server that includes them.</summary>
-    private IEnumerable<WatchedStep> CountedSteps => _steps.Values.Where(step => _ownCount == StepCount || !step.IsGenerated);
+    private IEnumerable<WatchedStep> CountedSteps => _steps.Values.Where(step => !step.IsGenerated);
 
     /// <summary>The commands that the user can run to continue the paused session, from the last snapshot.</summary>
     internal IReadOnlyList<string> NextActionHints { get; private set; } = [];

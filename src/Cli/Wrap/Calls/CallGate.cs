@@ -64,7 +64,7 @@ internal sealed class CallGate(CallContext context, string fingerprint, string t
     private static bool CanJoin(CallLedger ledger, CallRecord record, SessionView run) =>
         record.IsChange || run.CompletedAt is null || (run.State != "cancelled" && record.ChangeCount == ledger.ChangeCount);
 
-    private static bool IsCertainRefusal(CliFailureException error) => error is ApiUnreachableException
+    private static bool IsCertainRefusal(CliFailureException error) => error is ApiUnreachableException or ServerTooOldException
         || (error is not UnknownOutcomeException && error.Details.Status is >= 400 and < 500 && error.Code != ApiError.IdempotencyInProgress);
 
     /// <param name="settled">The keys of the other changes that are known to have ended.</param>

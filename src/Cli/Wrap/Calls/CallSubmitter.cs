@@ -49,17 +49,7 @@ internal sealed class CallSubmitter(CallContext context, WrappedCall call)
         return body;
     }
 
-    private async Task<SessionView> SendAsync(CommandRequest body, string key)
-    {
-        try
-        {
-            return await context.Api.Api.SendAsync<SessionView>(
-                new(HttpMethod.Post, context.Api.Client.Commands.Path) { Body = body.ToContent(), IdempotencyKey = key, Prefer = Preferences },
-                context.Api.CancellationToken);
-        }
-        catch (CliFailureException error) when (error.Details.Errors.ContainsKey("wrapped"))
-        {
-            throw new CliFailureException("server_too_old: this server cannot run wrapped commands. Upgrade it.") { Details = error.Details };
-        }
-    }
+    private Task<SessionView> SendAsync(CommandRequest body, string key) => context.Api.Api.SendAsync<SessionView>(
+        new(HttpMethod.Post, context.Api.Client.Commands.Path) { Body = body.ToContent(), IdempotencyKey = key, Prefer = Preferences },
+        context.Api.CancellationToken);
 }

@@ -79,6 +79,7 @@ internal sealed class DropInCall(CliContext console, string program, string[] ar
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(console.CancellationToken, deadline.Token);
         var silent = console with { Out = TextWriter.Null, Error = TextWriter.Null, CanPrompt = false, IsTerminal = false, IsErrorTerminal = false };
         using var client = new ApiClient(Connect(settings), console.Delay, reportRetry: null, console.Time);
+        client.VersionCheck.Enable(console);
         var api = new ApiCommandContext(silent, client, new(silent, isJson: false), new Command(program).Parse([]), stop.Token);
         var context = new CallContext(console, api, _folder, settings, script);
         var call = await TranslateAsync(context);

@@ -8,13 +8,13 @@ public static class CommandStreamNames
     /// <summary>The value of the <c>Prefer</c> header that asks for the events.</summary>
     public const string Preference = "events";
 
-    /// <summary>The value of the <c>Prefer</c> header that gives changes without a timeout an hour. Earlier releases ignore it.</summary>
+    /// <summary>The value of the <c>Prefer</c> header that gives changes without a timeout an hour.</summary>
     public const string AttendedPreference = "attended";
 
-    /// <summary>The value of the <c>Prefer</c> header that pauses a run at a failed health check. Earlier releases ignore it.</summary>
+    /// <summary>The value of the <c>Prefer</c> header that pauses a run at a failed health check.</summary>
     public const string HealthPreference = "ask-when-unhealthy";
 
-    /// <summary>The value of the <c>Prefer</c> header that gives diffs on hosts no steps of their own. Earlier releases ignore it.</summary>
+    /// <summary>The value of the <c>Prefer</c> header that gives diffs on hosts no steps of their own.</summary>
     public const string InlinePreviewsPreference = "inline-previews";
 
     /// <summary>The type of a response whose first line is the run, and whose other lines are its events.</summary>

@@ -20,9 +20,6 @@ public static partial class PhraseFallback
     public static string? FindSourceEditorOwner(string auditDetail) =>
         SourceEditorOwnerRegex.Match(auditDetail) is { Success: true } match ? match.Groups["owner"].Value : null;
 
-    /// <summary>Returns whether a preview from before format level 8 has a change that workers now describe differently.</summary>
-    public static bool HasRewordedKubernetesChange(string preview) => RewordedChangeRegex().IsMatch(preview);
-
     /// <summary>Returns whether a line of a SQL step's output counts changed rows.</summary>
     public static bool IsChangedRowCount(string line) => line.EndsWith(" changed", StringComparison.Ordinal);
 
@@ -34,8 +31,4 @@ public static partial class PhraseFallback
 
     private static BoundedRegex SourceEditorOwnerRegex => field ??= new(
         @"^.*; owner: (?<owner>.+); changed: [a-z_, ]+\z", RegexOptions.CultureInvariant | RegexOptions.Singleline);
-
-    [GeneratedRegex(@"^(delete|evict|\w+ secrets\b)|generateName",
-        RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
-    private static partial Regex RewordedChangeRegex();
 }

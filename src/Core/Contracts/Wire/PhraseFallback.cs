@@ -61,8 +61,6 @@ public static partial class PhraseFallback
         return remark == $" ({steps[^1]!.Value.Name})" ? names : names + remark;
     });
 
-    public static bool IsLockWait(string runDetail) => runDetail.StartsWith(LockWait, StringComparison.Ordinal);
-
     public static bool NamesLockHolder(string? decisionDetail) => Has(decisionDetail ?? "", " is locked by run ");
 
     public static bool IsOutputLimitNotice(string text) => Has(text, OutputLimit);
