@@ -1,7 +1,6 @@
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;
 using Reversal = Cavra.Actors.Sessions.Reversal;

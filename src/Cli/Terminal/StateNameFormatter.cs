@@ -1,4 +1,3 @@
-using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Terminal;

@@ -3,7 +3,6 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Loading;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using RunbookVersion = Cavra.Actors.Client.Models.RunbookVersion;
 using StepStateValues = Cavra.Actors.Client.Models.StepStateValues;

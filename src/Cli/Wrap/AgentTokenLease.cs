@@ -1,6 +1,5 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Wrap;
 

@@ -118,7 +118,7 @@ public sealed class ServerVersionTests
         await using var api = (await StartAsync())
             .AddResponse("GET /api/v1/me", """{"subject":"admin","tenant":"acme","roles":["admin"]}""")
             .AddResponse("GET /api/v1/policy", """{"kept":"shipped"}""");
-        foreach (var path in (string[])["cluster", "diagnostics", "schedules", "runbooks", "executions", "policy/proposals"])
+        foreach (var path in (string[])["cluster", "diagnostics", "schedules", "runbooks", "executions", "policy/proposals", "notification-channels"])
             api.AddResponse("GET /api/v1/" + path, "{}");
         api.VersionHeaders.Clear();
         using var cli = new CliTestHarness(api) { Input = "token" };

@@ -42,7 +42,7 @@ public sealed class NextStepTests
         var call = new ApiCommandContext(context, api, new CliOutputPrinter(context, false), CliApplication.Parse(root, line.Split(' ')), default);
 
         // Only an import can be refused as an import. No server sends cluster_upgrading, whose code stays reserved.
-        foreach (var code in ApiError.All.Except(OtherClientsCodes).Where(c => c != "cluster_upgrading")
+        foreach (var code in ApiError.All.Except(OtherClientsCodes).Where(c => c.Value is not "cluster_upgrading")
             .Where(c => c != ApiError.HostsNotImported || line.Contains("import", StringComparison.Ordinal)))
         {
             var steps = NextStepCatalog.FindSteps(code, new RefusedCommand(call, default));
