@@ -111,7 +111,7 @@ public sealed class ServerVersionTests
 
     [Theory]
     [InlineData("upgrade check", "nothing needs attention")]
-    [InlineData("doctor", "responds")]
+    [InlineData("doctor", "clock")]
     [InlineData("login SERVER --with-token", "Logged in")]
     public async Task CommandBeforeAnUpgrade_ServerIsTooOld_Works(string command, string expected)
     {
