@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Hosts.Commands;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Sessions;
 
@@ -104,12 +103,6 @@ public sealed class AdHocScriptTests
     public void FindBashFeature_Script_NamesOnlyWhatShMisreads(string script, string? feature) => BashFeatureFinder.Find(script).ShouldBe(feature);
 
     [Theory]
-    [InlineData("df | sort", "set -eu\ndf | sort")]
-    [InlineData("df |& sort", "#!/usr/bin/env bash\nset -eu\ndf |& sort")]
-    public void BuildRunbook_ClusterWithOlderWorker_RequiresBashOnlyForItsSyntax(string text, string script) =>
-        BuildCommand(text, FormatLevel.Eighth).Argv.ShouldBe([script]);
-
-    [Theory]
     [InlineData("grep '<port>' server.xml", null)]
     [InlineData("sed -i 's|<port>80</port>|<port>81</port>|' server.xml", null)]
     [InlineData("echo \"<h1>It's down</h1>\" >index.html", null)]
@@ -142,9 +135,8 @@ public sealed class AdHocScriptTests
         Should.Throw<OperationCanceledException>(Tokenize);
     }
 
-    private static StepCommand BuildCommand(string text, int formatLevel = FormatLevel.Newest) =>
-        AdHocRunbookBuilder.BuildRunbook(new(text) { Hosts = ["web-1"] }, out var refusal, formatLevel)
-            .ShouldNotBeNull(refusal?.Detail).Steps[0].Command;
+    private static StepCommand BuildCommand(string text) =>
+        AdHocRunbookBuilder.BuildRunbook(new(text) { Hosts = ["web-1"] }, out var refusal).ShouldNotBeNull(refusal?.Detail).Steps[0].Command;
 
     private static async Task<string> RunBashAsync(string script)
     {

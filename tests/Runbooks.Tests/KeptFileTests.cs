@@ -3,6 +3,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Runbooks.Tests;
 
@@ -69,19 +70,12 @@ public sealed class KeptFileTests
     {
         var (plan, otherPlan, planWithoutKeep) = (CompilePlan("keep: [a.gz], "), CompilePlan("keep: [b.gz], "), CompilePlan(""));
 
-        plan.Requirements.Capabilities.ShouldContain(KeptFile.Capability);
-        planWithoutKeep.Requirements.Capabilities.ShouldNotContain(KeptFile.Capability);
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
+        planWithoutKeep.Requirements.Capabilities.ShouldNotContain(StandardWorker.Capability);
         plan.Steps[0].Keep.ShouldBe(["a.gz"]);
         var origin = StepOrigin.FromPlan(planWithoutKeep);
         new[] { plan, otherPlan, planWithoutKeep }.Select(p => StepDigest.ComputeForStep(p.Steps[0], origin)).Distinct().Count().ShouldBe(3);
     }
-
-    [Theory]
-    [InlineData("logs/*.log", false)]
-    [InlineData("logs/**/*.log", true)]
-    [InlineData("report [1] 12:30.txt", true)]
-    public void Compile_ExtendedKeepPattern_RequiresPatternCapability(string pattern, bool isNeeded) =>
-        CompilePlan($"keep: ['{pattern}'], ").Requirements.Capabilities.Contains(KeptFile.PatternCapability).ShouldBe(isNeeded);
 
     [Theory]
     [InlineData("shop", null)]

@@ -30,14 +30,13 @@ public class LoopValidationTests
     [InlineData("{for_each: [a], steps: [{database: shop, sql: 'DELETE FROM t WHERE a = {{item}}', max_rows: 5}]}")]
     [InlineData("{for_each: [a], when: \"item != 'b'\", command: [echo, '{{item}}']}")]
     [InlineData("{command: [test, -e, /srv/ready], retry: {max_attempts: 300, backoff: 1s}}")]
-    public void NewForms_AreStoredWithoutLoss_AndNeedTheNewFormat(string steps)
+    public void LoopsAndLongPolling_AreStoredWithoutLoss(string steps)
     {
         var loaded = Load(steps);
 
         loaded.Problems.ShouldBeEmpty();
         var json = CanonicalRunbookSerializer.ToJson(loaded.Runbook!);
         CanonicalRunbookSerializer.ToJson(RunbookLoader.LoadStored(json).Runbook!).ShouldBe(json);
-        loaded.RequiredFormat.Level.ShouldBe(12);
     }
 
     [Theory]

@@ -1,5 +1,4 @@
 using Cavra.Actors.Approvals;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
@@ -7,6 +6,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Runbooks.Tests;
 
@@ -49,7 +49,7 @@ public sealed class ManualStepTests
         (step.Question.By, step.ApprovalPolicy, step.Decision.Verdict).ShouldBe(("sre", "none", Verdict.Allow));
         step.Question.Answers.ShouldBe(["yes", "no"]);
         plan.Gates.ShouldAllBe(g => !g.StepNumbers.Contains(2));
-        plan.Requirements.Capabilities.ShouldContain("ask");
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
     }
 
     [Fact]
@@ -80,7 +80,6 @@ public sealed class ManualStepTests
         var json = CanonicalRunbookSerializer.ToJson(runbook);
         var stored = RunbookLoader.LoadStored(json);
         CanonicalRunbookSerializer.ToJson(stored.Runbook!).ShouldBe(json);
-        stored.RequiredFormat.Level.ShouldBe(FormatLevel.Fourth);
 
         var plan = PlanFixture.CompilePlan(new CompileRequest
         {

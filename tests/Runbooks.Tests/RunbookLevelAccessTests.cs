@@ -1,8 +1,8 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Plans;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Runbooks.Tests;
 
@@ -69,10 +69,8 @@ public sealed class RunbookLevelAccessTests
         var step = plan.Steps[1];
 
         plan.Gates.ShouldAllBe(gate => gate.Automatic);
-        plan.Requirements.Capabilities.ShouldContain(CredentialUse.PathCapability);
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
         StepDigest.ComputeForStep(step with { Credentials = [step.Credentials[0] with { PathEnv = "OTHER" }] }, StepOrigin.FromPlan(plan))
             .ShouldNotBe(step.Digest);
-        RunbookLoader.Load(RunbookSamples.CreateYamlWithStep("", runbookFields: Access), RunbookFormat.Yaml).RequiredFormat.Level
-            .ShouldBe(FormatLevel.Seventh);
     }
 }

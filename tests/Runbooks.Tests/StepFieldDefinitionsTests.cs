@@ -9,6 +9,7 @@ using Cavra.Actors.Runbooks.Tests.Uses;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Runbooks.Tests;
 
@@ -101,17 +102,17 @@ public sealed class StepFieldDefinitionsTests
 
     [Theory]
     [MemberData(nameof(GetPlanFieldNames))]
-    public void Compile_PlanField_IsDisplayedAndRequiresItsCapability(string name)
+    public void Compile_PlanField_IsDisplayedAndBoundIfTheWorkerActsOnIt(string name)
     {
         var field = StepFieldDefinitions.All.Single(f => f.Name == name);
         var plan = CompilePlan(LoadExampleRunbook(name));
         var step = plan.Steps.Single();
 
         PlannedStepFields.GetDisplayValues(step).ShouldContain(shown => shown.Name == name);
-        if (field.Capability is { } capability)
-            plan.Requirements.Capabilities.ShouldContain(capability);
+        if (field.IsInDigest)
+            plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
         var otherDigest = StepDigest.ComputeForStep(field.ApplyToPlan!(step, ["other"]), StepOrigin.FromPlan(plan));
-        (otherDigest == step.Digest).ShouldBe(field.Capability is null, "what a worker carries out is in the digest that people approve");
+        (otherDigest == step.Digest).ShouldBe(!field.IsInDigest, "what a worker carries out is in the digest that people approve");
     }
 
     [Fact]

@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Wire;
@@ -50,24 +49,6 @@ public sealed partial class StoredRunbookCompatibilityTests
             plan.Steps.ShouldAllBe(s => StepDigest.ComputeForRollback(s, StepOrigin.FromPlan(plan)) == s.RollbackDigest);
         }
     }
-
-    /// <summary>A server on release 6e0db432 rejects a runbook that has an unknown field.</summary>
-    [Fact]
-    public void StoredSchema_NewField_DeclaresMinFormatLevel()
-    {
-        var known = File.ReadAllLines(RepositoryPaths.GetPath("tests", "Stored", "runbook-fields.txt"));
-
-        ListUnversionedFieldPaths(StoredRunbookSchemaDefinition.Runbook, "").Except(known).ShouldBeEmpty("give these fields a new format level with Since (FormatLevel)");
-    }
-
-    private static IEnumerable<string> ListUnversionedFieldPaths(ValueShape shape, string path) => shape switch
-    {
-        ObjectShape map => map.Fields.Where(f => f.MinFormatLevel == 0).SelectMany(f => ListUnversionedFieldPaths(f.Shape, $"{path}.{f.Name}").Prepend($"{path}.{f.Name}")),
-        ListShape list => ListUnversionedFieldPaths(list.Item, path),
-        DictionaryShape table => ListUnversionedFieldPaths(table.Value, path + ".*"),
-        UnionShape either => either.Options.SelectMany(o => ListUnversionedFieldPaths(o, path)),
-        _ => [],
-    };
 
     private static Runbook LoadStoredRunbook(string stored)
     {

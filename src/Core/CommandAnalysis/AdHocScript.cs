@@ -6,7 +6,7 @@ namespace Cavra.Actors.CommandAnalysis;
 /// <summary>The script of an ad hoc command on hosts. It runs in bash, or in <c>sh</c> if the host has no bash and the script needs none.</summary>
 internal static class AdHocScript
 {
-    /// <summary>Identifies such a script. Workers before format level 9 run it as an ordinary bash script.</summary>
+    /// <summary>Identifies such a script.</summary>
     public const string Header = ScriptInputFormatter.AdHocHeader;
 
     public static bool HasHeader(string script) => script.StartsWith(Header, StringComparison.Ordinal);
@@ -19,7 +19,7 @@ internal static class AdHocScript
 
     /// <summary>
     /// Returns the script as policy reads it, with shorthands such as <c>f{,.bak}</c> and <c>|&amp;</c> written out. Other scripts stay
-    /// unchanged, because older workers must reach the same decisions about stored runbooks.
+    /// unchanged, so that stored runbooks keep their decisions.
     /// </summary>
     public static string ToAnalyzedText(string script) => HasHeader(script) ? ShellScriptParser.ExpandBashShorthands(script) : script;
 }

@@ -58,6 +58,24 @@ public sealed class ReferenceWorkerScriptTests(ApiFixture fixture) : IDisposable
         GetStepOutcomes(await tenant.Viewer.WaitForStateAsync(id, "paused", "failed", "completed")).ShouldBe(["unknown"]);
     }
 
+    [Fact]
+    public async Task ReferenceWorker_RunThatNeedsTheStandardWorker_LeavesItAndTakesTheNextRun()
+    {
+        var tenant = fixture.CreateTenant();
+        await tenant.SaveRunbookAsync("rb-keep", "  - {name: Keep, command: [/bin/true], keep: [a.gz], confidence_score: 0.99}\n");
+        await tenant.SaveRunbookAsync("rb-page", "  - {name: Pass, command: [/bin/true], confidence_score: 0.99}\n");
+        EnrollWorker("page-3", tenant.Name);
+        StartWorker();
+
+        var waiting = await tenant.StartSessionAsync("rb-keep", "INC-2");
+        var plain = await tenant.Viewer.WaitForStateAsync(await tenant.StartSessionAsync("rb-page"), "completed");
+
+        plain.GetProperty("worker_id").GetString().ShouldBe("page-3");
+        await using var standard = await TestWorker.ConnectAsync(fixture.Host, $"w-{tenant.Name}", tenant.Name);
+        var assignment = await standard.ReceiveFrameAsync("session.assign");
+        (assignment["session_id"]!.ToString(), assignment["attempt"]!.ToString()).ShouldBe(($"{waiting}", "1"));
+    }
+
     public void Dispose()
     {
         _worker?.Kill(entireProcessTree: true);

@@ -16,7 +16,7 @@ public sealed class SavedObjectEndpointsTests(ApiFixture fixture)
             .Status.ShouldBeOneOf(200, 201);
         await tenant.SaveRunbookAsync(
             "rb-auto", "  - {name: Label, cluster: shop, command: [kubectl, label, cm/a, b=c], confidence_score: 0.99, rollback: auto}\n");
-        await using var worker = await TestWorker.ConnectAsync(tenant.Host, "w-saves", tenant.Name, capabilities: [PlannedKubeCluster.Capability]);
+        await using var worker = await TestWorker.ConnectAsync(tenant.Host, "w-saves", tenant.Name);
         var run = await tenant.StartSessionAsync("rb-auto");
         await worker.AcceptNextAssignmentAsync();
         var command = await worker.ReceiveFrameAsync("session.command");

@@ -68,7 +68,7 @@ public sealed class ApprovalInboxEndpointTests(ApiFixture fixture)
               - {name: Touch, command: [touch, "/work/{{steps.which.file}}"], critical: true}
 
             """);
-        await using var worker = await TestWorker.ConnectAsync(fixture.Host, $"w-{tenant.Name}", tenant.Name, capabilities: ["ask"]);
+        await using var worker = await TestWorker.ConnectAsync(fixture.Host, $"w-{tenant.Name}", tenant.Name);
         var id = await tenant.StartSessionAsync("rb-asks");
         var sessionPath = $"/api/v1/executions/{id}";
         await tenant.Viewer.WaitForStateAsync(id, "paused");

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.ApiHost.Tests.Teams;
-using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Tests.Approvals;
 
@@ -14,12 +13,6 @@ internal sealed class GrantScenario(TwoTeams teams, TestWorker worker) : IAsyncD
 
     public const string Read = "sudo ls /srv";
 
-    private static readonly string[] Capabilities =
-    [
-        "database-steps", "sql-read-sessions", "become", "extended-reads", "ssh-login-profile", "previews", "host-changes", "host-probes",
-        StepTemplate.ListsCapability, InputFile.Capability, "folder-copies",
-    ];
-
     public TwoTeams Teams => teams;
 
     public TestWorker Worker => worker;
@@ -29,7 +22,7 @@ internal sealed class GrantScenario(TwoTeams teams, TestWorker worker) : IAsyncD
     public static async Task<GrantScenario> CreateAsync(TestTenant tenant, string policy = Policy)
     {
         var teams = await TwoTeams.CreateAsync(tenant, policy);
-        return new(teams, await TestWorker.ConnectAsync(tenant.Host, "w-" + tenant.Name, tenant.Name, hasSsh: true, capabilities: Capabilities));
+        return new(teams, await TestWorker.ConnectAsync(tenant.Host, "w-" + tenant.Name, tenant.Name, hasSsh: true));
     }
 
     public ValueTask DisposeAsync() => worker.DisposeAsync();

@@ -33,8 +33,7 @@ public sealed class SinglePersonTests(BuiltInAccountsFixture fixture) : IClassFi
     {
         (await TryBeginAsync()).ShouldBeTrue();
         using var browser = await fixture.EnrollAsync("olga", Tenant, "operator", "approver", "admin", "auditor", "sre");
-        string[] capabilities = ["become", "extended-reads", "ssh-login-profile", "previews", "host-changes", "host-probes"];
-        await using var worker = await TestWorker.ConnectAsync(fixture.Host, "w-1", Tenant, hasSsh: true, capabilities: capabilities);
+        await using var worker = await TestWorker.ConnectAsync(fixture.Host, "w-1", Tenant, hasSsh: true);
         _browser = browser;
         _worker = worker;
         _owner = fixture.Host.CreateClient(await browser.GetConsoleTokenAsync());

@@ -25,7 +25,7 @@ internal sealed class TicketScenario : IAsyncDisposable
         var tenant = fixture.CreateTenant();
         await tenant.IntroduceApproversAsync();
         await tenant.AcceptPolicyAsync("preset: team");
-        return new(tenant, await TestWorker.ConnectAsync(tenant.Host, $"w-{tenant.Name}", tenant.Name, capabilities: ["job-undo"]), output);
+        return new(tenant, await TestWorker.ConnectAsync(tenant.Host, $"w-{tenant.Name}", tenant.Name), output);
     }
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();

@@ -6,6 +6,7 @@ using System.Threading.Channels;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
@@ -15,8 +16,6 @@ namespace Cavra.Actors.ApiHost.Tests.Support;
 /// </summary>
 internal sealed class TestWorker : IAsyncDisposable
 {
-    private static readonly string[] SshCapabilities = ["ssh-client", PlannedInspection.Capability, PlannedHostChange.TreeCapability];
-
     private readonly Channel<JsonObject> _received = Channel.CreateUnbounded<JsonObject>();
     private readonly ClientWebSocket _socket = new();
     private readonly SemaphoreSlim _sendLock = new(1, 1);
@@ -145,7 +144,7 @@ internal sealed class TestWorker : IAsyncDisposable
     public static object CreateRegistration(int concurrency = 8, bool hasSsh = false, string[]? capabilities = null) => new
     {
         capabilities = (string[])
-            ["shell", "input-files", "kept-files", "preset-team", .. hasSsh ? SshCapabilities : [], .. capabilities ?? []],
+            ["shell", StandardWorker.Capability, "preset-team", .. hasSsh ? ["ssh-client"] : Array.Empty<string>(), .. capabilities ?? []],
         network_segment = "local",
         environments = new[] { "dev", "staging", "prod" },
         max_concurrency = concurrency,

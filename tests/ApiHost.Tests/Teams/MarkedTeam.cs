@@ -37,7 +37,7 @@ internal sealed class MarkedTeam(TwoTeams teams, TestWorker worker) : IAsyncDisp
     public static async Task<MarkedTeam> CreateAsync(TwoTeams teams)
     {
         var tenant = teams.Tenant;
-        var worker = await TestWorker.ConnectAsync(tenant.Host, "w-" + tenant.Name, tenant.Name, hasSsh: true, capabilities: ["previews"]);
+        var worker = await TestWorker.ConnectAsync(tenant.Host, "w-" + tenant.Name, tenant.Name, hasSsh: true);
         var marked = new MarkedTeam(teams, worker);
         await marked.AddDefinitionsAsync();
         await marked.AddRunsAsync();

@@ -1,8 +1,6 @@
 using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using static Cavra.Actors.Plans.ProductionPlanFixture;
@@ -224,7 +222,6 @@ public sealed class ReadOnlyProgramTests
         Evaluate("mount", PreviousPolicy).Verdict.ShouldBe(Verdict.Deny);
         PolicyEvaluator.Evaluate(new() { Profile = EnvironmentProfile.ProdCritical, Command = new() { Argv = ["mount"] } }, PolicyData.Default)
             .Verdict.ShouldBe(Verdict.Deny);
-        (PolicyData.Default.RefersToAllReads, PreviousPolicy.RefersToAllReads).ShouldBe((true, false));
     }
 
     [Theory]
@@ -243,32 +240,6 @@ public sealed class ReadOnlyProgramTests
     }
 
     [Theory]
-    [InlineData("df -h; docker ps; systemctl status web; pwd", EnvironmentProfile.StagingStandard, false)]
-    [InlineData("systemctl --failed", EnvironmentProfile.StagingStandard, true)]
-    [InlineData("docker system df -v", EnvironmentProfile.StagingStandard, true)]
-    [InlineData("kubectl auth can-i delete pods", EnvironmentProfile.StagingStandard, true)]
-    [InlineData("ps aux | awk '{print $2, $3}'", EnvironmentProfile.StagingStandard, true)]
-    [InlineData("lsof -p $(pgrep -o java)", EnvironmentProfile.StagingStandard, true)]
-    [InlineData("find /srv -exec cat {} +", EnvironmentProfile.DevFlex, true)]
-    [InlineData("find /srv -name x | awk '{print $1}'", EnvironmentProfile.StagingStandard, false)]
-    [InlineData("RETRIES=3; df -h", EnvironmentProfile.StagingStandard, true)]
-    [InlineData("SVC=web; df -h", EnvironmentProfile.DevFlex, true)]
-    [InlineData("env ES_HOST=a df -h", EnvironmentProfile.DevFlex, true)]
-    [InlineData("SVC=web; journalctl -u $SVC", EnvironmentProfile.ProdStandard, true)]
-    [InlineData("SERVICE=web; n=3; LC_ALL=C journalctl -n $n -u $SERVICE", EnvironmentProfile.StagingStandard, false)]
-    [InlineData("RETRIES=3; touch f", EnvironmentProfile.DevFlex, false)]
-    [InlineData("mount", EnvironmentProfile.DevFlex, false)]
-    [InlineData("ceph status", EnvironmentProfile.DevFlex, true)]
-    [InlineData("ceph status; ceph osd out 1", EnvironmentProfile.DevFlex, false)]
-    public void Compile_ReadThatThePreviousReleaseRefuses_RequiresUpgradedWorker(string script, EnvironmentProfile profile, bool isRequired)
-    {
-        var plan = PlanCompiler.Compile(CreateRequest(Policy, FormatScriptStep(script)) with { Profile = profile }).Plan!;
-
-        plan.Requirements.Capabilities.Contains(ExtendedReadDetector.Capability).ShouldBe(isRequired);
-        WorkerCapabilityResolver.BuiltInCapabilities.ShouldContain(capability => capability.Name == ExtendedReadDetector.Capability);
-    }
-
-    [Theory]
     [InlineData("a: x\n  option y")]
     [InlineData("a: x\n  check unknown")]
     [InlineData("a: x\n  is unknown")]
@@ -276,7 +247,7 @@ public sealed class ReadOnlyProgramTests
     [InlineData("a: x\n    options y")]
     [InlineData("a: x\noptions y")]
     public void Parse_InvalidLine_NamesIt(string text) =>
-        Should.Throw<FormatException>(() => ReadOnlyProgramTableParser.Parse(text, includesNewLines: true)).Message.ShouldStartWith("Line 2 ");
+        Should.Throw<FormatException>(() => ReadOnlyProgramTableParser.Parse(text)).Message.ShouldStartWith("Line 2 ");
 
     private static PolicyDecision Evaluate(string script, PolicyData data, EnvironmentProfile profile = EnvironmentProfile.ProdStandard) =>
         PolicyEvaluator.Evaluate(new() { Profile = profile, Command = new() { Argv = [script], Shell = true } }, data);

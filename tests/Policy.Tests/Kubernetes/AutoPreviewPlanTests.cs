@@ -29,15 +29,6 @@ public sealed class AutoPreviewPlanTests
         StepDigest.ComputeForStep(preview with { IsDryRun = false }, StepOrigin.FromPlan(plan)).ShouldNotBe(preview.Digest);
     }
 
-    [Theory]
-    [InlineData("auto", true)]
-    [InlineData("{command: [kubectl, get, pods]}", false)]
-    public void Compile_OnlyAnAutomaticPreview_NeedsAWorkerThatEnforcesIt(string preview, bool isRequired)
-    {
-        Compile(Scale, "cluster: eu, preview: " + preview).Requirements.Capabilities.Contains("enforced-previews").ShouldBe(isRequired);
-        WorkerCapabilityResolver.BuiltInCapabilities.ShouldContain(capability => capability.Name == "enforced-previews");
-    }
-
     [Fact]
     public void Compile_DestructiveCommandInStaging_OnlyTheStepNeedsApproval()
     {

@@ -3,6 +3,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
+using Cavra.Actors.Workers;
 using static Cavra.Actors.Kubernetes.KubePlanFixture;
 
 namespace Cavra.Actors.Kubernetes;
@@ -30,7 +31,7 @@ public sealed class KubePlanTests
         (steps[0].Cluster!.Server, steps[0].Cluster!.DefaultNamespace).ShouldBe((Staging.Server, "shop"));
         steps[0].Credentials.ShouldHaveSingleItem().Id.ShouldBe("cred-eu");
         steps[0].Network.ShouldBeEmpty();
-        compiled.Plan.Requirements.Capabilities.ShouldContain(PlannedKubeCluster.Capability);
+        compiled.Plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
     }
 
     [Theory]

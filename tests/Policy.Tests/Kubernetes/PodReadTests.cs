@@ -15,16 +15,16 @@ public sealed class PodReadTests
     private const string Health = "kubectl exec deploy/web -- curl -fsS http://127.0.0.1:9091/healthz";
 
     [Theory]
-    [InlineData("kubectl exec web -- cat /run/secrets/token", false)]
-    [InlineData("kubectl -n shop exec -it deploy/web --container=app -- env | grep URL", false)]
-    [InlineData("oc exec web -n shop -c app -i -- df -h", false)]
-    [InlineData("kubectl exec db-0 -- psql -c 'SELECT 1'", false)]
-    [InlineData("pod=$(kubectl get pods -o name | head -1); kubectl exec \"$pod\" -- ls /data", false)]
-    [InlineData("kubectl exec web -- sh -c 'ps aux | grep java'", true)]
-    [InlineData("kubectl exec web -- /bin/bash -c 'cd /data && du -sh . 2>/dev/null'", true)]
-    [InlineData("oc -n shop rsh -c app web ls -l /data", true)]
-    [InlineData(Health, true)]
-    public void Compile_ReadInPod_NeedsOneApprovalAndNoRollback(string script, bool needsNewWorker)
+    [InlineData("kubectl exec web -- cat /run/secrets/token")]
+    [InlineData("kubectl -n shop exec -it deploy/web --container=app -- env | grep URL")]
+    [InlineData("oc exec web -n shop -c app -i -- df -h")]
+    [InlineData("kubectl exec db-0 -- psql -c 'SELECT 1'")]
+    [InlineData("pod=$(kubectl get pods -o name | head -1); kubectl exec \"$pod\" -- ls /data")]
+    [InlineData("kubectl exec web -- sh -c 'ps aux | grep java'")]
+    [InlineData("kubectl exec web -- /bin/bash -c 'cd /data && du -sh . 2>/dev/null'")]
+    [InlineData("oc -n shop rsh -c app web ls -l /data")]
+    [InlineData(Health)]
+    public void Compile_ReadInPod_NeedsOneApprovalAndNoRollback(string script)
     {
         foreach (var policy in new[] { PolicyData.Default, Team })
         {
@@ -32,7 +32,6 @@ public sealed class PodReadTests
 
             DescribeApprovals(plan).ShouldBe("1 by 1 of approver");
             KubeAccessAnalyzer.IsLimitedToReads(plan.Steps[0], isRollback: false).ShouldBeFalse();
-            plan.Requirements.Capabilities.Contains(ExtendedReadDetector.Capability).ShouldBe(needsNewWorker);
         }
     }
 
@@ -40,14 +39,6 @@ public sealed class PodReadTests
     public void Compile_ReadInPodUnderTeam_ExplainsTheApproval() =>
         Compile(CreateScriptRequest("kubectl exec web -- env", Team)).Gates.SelectMany(gate => gate.Rules)
             .ShouldContain(rule => rule.Reason.Contains("runs in a pod", StringComparison.Ordinal));
-
-    [Fact]
-    public void Compile_PodNameFromEarlierStep_NeedsNewWorker() => Compile(CreateRequest(
-    [
-        "{name: Find, id: find, command: [hostname], outputs: [{name: pod}]}",
-        "{name: Read, command: [kubectl, exec, 'pod/{{steps.find.pod}}', --, ls], cluster: prod-eu}",
-    ]) with
-    { CanDeferReadChecks = true }).Requirements.Capabilities.ShouldContain(ExtendedReadDetector.Capability);
 
     [Theory]
     [InlineData("kubectl exec web -- touch /data/x")]

@@ -69,19 +69,6 @@ public sealed class DatabasePlanTests
     public void Requirement_OnDatabaseFacts_AppliesIfTrueOrUnknown(string when, string sql, string fields, bool applies) =>
         Compile(CreateStep(sql, fields), when).Problems.Any(problem => problem.Code == "policy_denied").ShouldBe(applies);
 
-    [Theory]
-    [InlineData("shop", "SELECT 1 FROM t WHERE id = {{inputs.n}}; SELECT 2", null)]
-    [InlineData("shop", "SELECT {{inputs.n}}", "sql-typed-inputs")]
-    [InlineData("store", "SELECT 1 FROM t WHERE id = {{inputs.n}}", "sql-typed-inputs")]
-    [InlineData("store", "SELECT '{{inputs.n}}'", null)]
-    [InlineData("store", "USE archive; SELECT 1", "sql-read-sessions")]
-    [InlineData("shop", "EXPLAIN DELETE FROM t", "sql-checks")]
-    [InlineData("shop", "BEGIN READ ONLY; SELECT 1; ROLLBACK", "sql-checks")]
-    [InlineData("shop", "BEGIN; " + Update + "; COMMIT", null)]
-    public void Step_MisreadByOlderWorkers_RequiresACapability(string database, string sql, string? expected) =>
-        Compile(CreateStep(sql, $"database: {database}")).Plan!.Requirements.Capabilities
-            .SingleOrDefault(name => name.StartsWith("sql-", StringComparison.Ordinal)).ShouldBe(expected);
-
     [Fact]
     public void Requirement_OnRowsOrTables_IgnoresCommands() =>
         Compile("command: [uptime]", "step.rows > 0 || 'orders' in step.tables || database.name == 'shop'").Problems.ShouldBeEmpty();

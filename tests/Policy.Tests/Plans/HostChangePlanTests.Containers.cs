@@ -1,7 +1,7 @@
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Plans;
 
@@ -19,7 +19,7 @@ public sealed partial class HostChangePlanTests
         var plan = Compile(FormatStep(command), infers: true).Plan!;
 
         plan.Steps[0].HostChange!.HasContainers.ShouldBeTrue();
-        plan.Requirements.Capabilities.ShouldContain(PlannedHostChange.ContainerCapability);
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
     }
 
     [Theory]

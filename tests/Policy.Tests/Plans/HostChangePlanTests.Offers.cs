@@ -37,7 +37,7 @@ public sealed partial class HostChangePlanTests
         plan.Steps[0].Rollback?.IsOnlyOffered.ShouldBe(true);
         (plan.Steps[0].Rollback is not null).ShouldBe(isOffered);
         if (isOffered)
-            plan.Requirements.Capabilities.ShouldContain($"host-programs-{level}");
+            plan.Steps[0].HostChange!.Level.ShouldBe(level);
     }
 
     [Theory]

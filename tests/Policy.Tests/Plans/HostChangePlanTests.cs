@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Plans;
 
@@ -36,7 +37,7 @@ public sealed partial class HostChangePlanTests
 
         compiled.Problems.ShouldBeEmpty();
         compiled.Plan!.Steps[0].HostChange!.Items.Where(item => item.IsChangedPath).Select(item => item.Target).ShouldBe(paths.Split());
-        compiled.Plan.Requirements.Capabilities.ShouldContain(PlannedHostChange.Capability);
+        compiled.Plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
     }
 
     [Theory]
@@ -97,7 +98,7 @@ public sealed partial class HostChangePlanTests
         compiled.Problems.ShouldBeEmpty();
         var step = compiled.Plan!.Steps[0];
         (step.Rollback!.Become, step.Guard).ShouldBe((account, new PlannedGuard(60) { Activation = activation }));
-        compiled.Plan.Requirements.Capabilities.ShouldContain(PlannedGuard.Capability);
+        compiled.Plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
         StepDigest.ComputeForStep(step with { Guard = null }, StepOrigin.FromPlan(compiled.Plan)).ShouldNotBe(step.Digest);
     }
 

@@ -2,6 +2,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Hosts;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
 
@@ -18,7 +19,7 @@ public sealed class PlaybookLoginTests
 
         PlannedStepFields.GetDisplayValues(plan.Steps[0]).Single(f => f.Name == "login").Value
             .ShouldMention("certificates ... any command as deploy ... 20m");
-        plan.Requirements.Capabilities.ShouldContain("ansible-certificates");
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
     }
 
     [Fact]

@@ -8,6 +8,7 @@ using Cavra.Actors.Runbooks.Tests.Uses;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
 
@@ -32,7 +33,7 @@ public sealed class PreviewPlanTests
 
         plan.Steps.Select(s => (s.Name, s.Command.Argv[0])).ShouldBe([("What would change: Reload", "diff"), ("Reload", "nginx")]);
         plan.Gates.Single(g => !g.Automatic).BeforeStep.ShouldBe(2);
-        plan.Requirements.Capabilities.ShouldContain(StepPreview.Capability);
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
         plan.Steps[0].Rollback.ShouldBeNull();
     }
 

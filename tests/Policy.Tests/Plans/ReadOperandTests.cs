@@ -58,11 +58,6 @@ public sealed class ReadOperandTests
         GetOutcome(CreateRequest(ActivePolicy, Question, $"{{name: Work, {fields}}}")).ShouldBe(expected);
 
     [Fact]
-    public void Compile_OlderServersInCluster_TreatsDeferredReadAsChange() =>
-        GetOutcome(CreateRequest(ActivePolicy, Question, "{name: Work, command: [ls, '{{steps.which.value}}']}") with { CanDeferReadChecks = false })
-            .ShouldBe("rollback_required");
-
-    [Fact]
     public void Compile_ReadOnlyRun_OmitsReadThatNeedsAnAnswer() =>
         PlanFixture.CompilePlan(CreateRequest(ActivePolicy, Question, "{name: Work, command: [ls, '{{steps.which.value}}']}") with { IsReadOnly = true })
             .Steps[1].Omitted.ShouldNotBeNull();

@@ -9,6 +9,7 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Plans;
 
@@ -165,7 +166,7 @@ public sealed class RollingUpdatePlanTests
     {
         var plan = CompilePlan(atOnce, EnvironmentProfile.StagingStandard, 1000);
         plan.Steps.Length.ShouldBe(stepCount);
-        plan.Requirements.Capabilities.ShouldContain(SessionPlan.LongPlanCapability);
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
         plan.Gates.Count(g => !g.Automatic).ShouldBe(1);
 
         var merged = RepeatedStepMerger.MergeRepeatedSteps(plan.Steps).ToList();

@@ -1,9 +1,9 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Policy.Tests.Plans;
 
@@ -18,8 +18,7 @@ public sealed class StepFolderPlanTests
         var loaded = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(Load($"command: [ls], {fields}")));
 
         loaded.Runbook!.Steps[0].Cwd.ShouldBe(expected);
-        loaded.RequiredFormat.Level.ShouldBe(FormatLevel.Seventh);
-        Compile(loaded.Runbook).Plan!.Requirements.Capabilities.ShouldContain(StepFolder.Capability);
+        Compile(loaded.Runbook).Plan!.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
     }
 
     [Fact]

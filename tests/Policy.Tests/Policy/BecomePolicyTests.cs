@@ -1,7 +1,5 @@
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Loading;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;
@@ -57,17 +55,6 @@ public sealed class BecomePolicyTests
         PolicyEvaluator.Evaluate(
             CreateRestartQuestion(EnvironmentProfile.ProdStandard) with { Command = new StepCommand { Argv = ["useradd", "eve"] }, BecomeUser = "root" },
             PolicyData.Default).Reason.ShouldMention("useradd eve as root ... allow-list ... prod-standard");
-
-    [Theory]
-    [InlineData("become: root", true)]
-    [InlineData("rollback: {command: [id], become: root}", true)]
-    [InlineData("rollback: {command: [id]}", false)]
-    public void GetRequiredCapabilities_BecomeStep_RequiresBecomeCapability(string field, bool isRequired)
-    {
-        var runbook = RunbookLoader.Load($"{{runbook_id: rb-a, title: T, steps: [{{name: One, command: [id], hosts: [web-1], {field}}}]}}").Runbook!;
-
-        WorkerCapabilityResolver.GetRequiredCapabilities(runbook).Contains(SshConnector.BecomeCapability).ShouldBe(isRequired);
-    }
 
     [Theory]
     [InlineData("become: root")]

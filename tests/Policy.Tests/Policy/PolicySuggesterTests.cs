@@ -63,17 +63,6 @@ public sealed class PolicySuggesterTests
         suggestion.AlsoAllows[0].ShouldContain(risk);
     }
 
-    [Fact]
-    public void Suggest_OlderServersInCluster_UsesTheirFieldsAndSaysWhatThatAllows()
-    {
-        var plan = PlanCompiler.Compile(CreateRequest(PolicyData.Default, FormatScriptStep("docker system prune -f"))).Plan!;
-
-        var suggestion = PolicySuggester.Suggest(plan, PolicyData.Default, [], canLimitArguments: false);
-
-        suggestion.Policy!.LimitsArguments.ShouldBeFalse();
-        suggestion.OpenEntries.ShouldHaveSingleItem().ShouldMention("every docker command ... system");
-    }
-
     [Theory]
     [InlineData("ls", null)]
     [InlineData("rm -r /etc", "destructive.root")]

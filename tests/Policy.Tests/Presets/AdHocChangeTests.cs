@@ -70,7 +70,6 @@ public sealed class AdHocChangeTests
 
         TeamPlanFixture.DescribeApprovals(plan).ShouldBe(approvals);
         plan.Steps[0].Irreversible.ShouldBeFalse();
-        plan.Requirements.Capabilities.ShouldContain(ExtendedReadDetector.ChecksCapability);
     }
 
     [Theory]

@@ -5,6 +5,7 @@ using Cavra.Actors.Presets;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Policy.Tests.Presets;
 
@@ -45,7 +46,7 @@ public sealed class FileCopyPlanTests
 
         problems.ShouldBeEmpty();
         plan!.Gates.Single().Digest.ShouldNotBe(other.Gates.Single().Digest);
-        plan.Requirements.Capabilities.ShouldContain(FileCopy.Capability);
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
     }
 
     [Theory]

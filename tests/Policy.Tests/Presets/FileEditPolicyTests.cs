@@ -6,6 +6,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Presets;
 
@@ -33,7 +34,7 @@ public sealed class FileEditPolicyTests
             step.Command.Argv.ShouldBe([command.Text]);
             step.Decision.Rules.ShouldNotContain(rule => rule.Id == UnknownProgramRule.RuleId);
             StepEffectAnalyzer.Describe(step, PreviewCoverage.None).Reversal.ShouldBe(reversal);
-            plan.Requirements.Capabilities.ShouldContain(FileEditCommand.Capability);
+            plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
         }
     }
 

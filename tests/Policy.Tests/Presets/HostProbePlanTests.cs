@@ -6,7 +6,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
-using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Presets;
 
@@ -59,7 +59,7 @@ public sealed class HostProbePlanTests
         var plan = TeamPlanFixture.Compile(request with { Policy = hasSetting ? Chosen : TeamPlanFixture.Team });
 
         plan.Gates.Count(gate => !gate.Automatic).ShouldBe(approvals);
-        plan.Requirements.Capabilities.ShouldContain(PlannedProbe.Capability);
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
         WorkerPolicyChecker.FindPlanDenialReason(plan, WorkerPresetRules.GetShippedPolicy(plan.Requirements)).ShouldBeNull();
         PlanCompiler.Compile(request with { SharedFormatLevel = FormatLevel.Eighth }).Problems.ShouldNotBeEmpty();
     }

@@ -1,6 +1,5 @@
 using Cavra.Actors.Databases;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
@@ -49,7 +48,6 @@ public sealed class InspectionStageTests
         [
             request with { IsUnattended = true },
             request with { DeclinesDiff = true },
-            request with { SharedFormatLevel = FormatLevel.Tenth },
             request with { Mode = ValidationMode.PerStep },
             request with { Policy = PolicyData.Default },
         ];

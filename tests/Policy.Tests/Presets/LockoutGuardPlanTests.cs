@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Presets;
 
@@ -31,7 +32,7 @@ public sealed class LockoutGuardPlanTests
         var duringUpgrade = TeamPlanFixture.Compile(CreateRequest(command) with { SharedFormatLevel = FormatLevel.Ninth });
 
         (plan.Steps[0].Guard is not null, HasWarning(plan)).ShouldBe((true, false));
-        plan.Requirements.Capabilities.ShouldContain(PlannedGuard.ExtendedCapability);
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
         (duringUpgrade.Steps[0].Guard, HasWarning(duringUpgrade)).ShouldBe((null, true));
     }
 
@@ -62,8 +63,6 @@ public sealed class LockoutGuardPlanTests
 
         TeamPlanFixture.Compile(request).Steps.Select(step => step.Guard).ShouldBe(
             [new(60) { Unit = new(1, 4, 360) }, null, new(60) { Unit = new(1, 4, 60), Activation = "reload" }, new(60) { Unit = new(1, 4, 0) }]);
-        var duringUpgrade = TeamPlanFixture.Compile(request with { SharedFormatLevel = FormatLevel.Ninth });
-        duringUpgrade.Requirements.Capabilities.ShouldNotContain(PlannedGuard.ExtendedCapability);
     }
 
     [Theory]

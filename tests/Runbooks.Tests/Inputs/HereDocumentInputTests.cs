@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
@@ -21,7 +20,6 @@ public sealed class HereDocumentInputTests
         var loaded = RunbookLoader.Load($"---\nrunbook: {{id: a, inputs: [{{name: queue}}]}}\n---\n\n```bash\n{script}\n```\n", RunbookFormat.Markdown);
 
         loaded.Problems.ShouldBeEmpty();
-        loaded.RequiredFormat.Level.ShouldBe(FormatLevel.Eighth);
         var bound = ShellInputBinder.BindInputs(loaded.Runbook!.Steps[^1].Command.Argv[0], new Dictionary<string, string> { ["queue"] = Value });
         RunScript(bound).ShouldBe(expected.Replace("@", Value, StringComparison.Ordinal));
     }

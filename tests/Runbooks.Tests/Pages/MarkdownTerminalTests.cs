@@ -4,6 +4,7 @@ using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Testing.Hosts;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Runbooks.Tests.Pages;
 
@@ -37,7 +38,7 @@ public sealed class MarkdownTerminalTests
 
         compiled.Problems.ShouldBeEmpty();
         compiled.Plan!.Steps.Select(s => string.Join(' ', s.Terminal!.Expected.Select(v => v.Name))).ShouldBe(["", "PWD file", "PWD"]);
-        compiled.Plan.Requirements.Capabilities.ShouldContain(PlannedTerminal.Capability);
+        compiled.Plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
     }
 
     [Theory]

@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts.Calls;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
@@ -143,20 +142,6 @@ public sealed class AnsibleConnectorTests
                 + "\"deep\": \"{{ cavra_of_hosts_1[inventory_hostname][\\\"deep\\\"] }}\"}\n",
             "{\"same\": !unsafe \"1\"}\n",
         ]);
-    }
-
-    [Theory]
-    [InlineData("site.yml", false)]
-    [InlineData("site.yml -i production", true)]
-    public void InventoryOption_RequiresUpgradedServersAndWorkers(string command, bool isRequired)
-    {
-        var words = command.Split(' ');
-        var loaded = RunbookLoader.Load(
-            $"runbook_id: rb-x\ntitle: X\nsteps: [{{name: X, connector: ansible, folder: x, hosts: all, command: [{string.Join(", ", words)}]}}]");
-        var capabilities = new AnsibleConnector().GetRequiredCapabilities(CreateCall(new StepCommand { Argv = [.. words] }).Step);
-
-        loaded.Problems.ShouldBeEmpty();
-        (loaded.RequiredFormat.Level == FormatLevel.Seventh, capabilities.Contains("ansible-inventory-option")).ShouldBe((isRequired, isRequired));
     }
 
     [Fact]

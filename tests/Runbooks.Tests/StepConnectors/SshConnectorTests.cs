@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks.StepConnectors.Host;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Runbooks.Tests.StepConnectors;
 
@@ -162,8 +163,8 @@ public sealed class SshConnectorTests
 
         plan.Steps[1].Credentials.ShouldBeEmpty();
         plan.Steps[1].Digest.ShouldNotBe(CompileForHosts("web-1").Plan!.Steps[1].Digest);
-        plan.Requirements.Capabilities.ShouldContain(SshConnector.CertificateCapability);
-        CompileForHosts("web-1").Plan!.Requirements.Capabilities.ShouldNotContain(SshConnector.CertificateCapability);
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
+        CompileForHosts("web-1").Plan!.Requirements.Capabilities.ShouldNotContain(StandardWorker.Capability);
     }
 
     [Fact]
@@ -174,7 +175,7 @@ public sealed class SshConnectorTests
         var plan = CompileForHosts("web-1", host => host with { KeyExchange = "curve25519-sha256" }).Plan!;
 
         plan.Steps[1].Digest.ShouldNotBe(plain.Steps[1].Digest);
-        plan.Requirements.Capabilities.Except(plain.Requirements.Capabilities).ShouldBe(["ssh-key-exchange"]);
+        plan.Requirements.Capabilities.Except(plain.Requirements.Capabilities).ShouldBe([StandardWorker.Capability]);
     }
 
     [Fact]
@@ -185,7 +186,7 @@ public sealed class SshConnectorTests
         var plan = CompileForHosts("web-1", host => host with { LoginProfile = true }).Plan!;
 
         plan.Steps[1].Digest.ShouldNotBe(plain.Steps[1].Digest);
-        plan.Requirements.Capabilities.Except(plain.Requirements.Capabilities).ShouldBe([SshConnector.LoginProfileCapability]);
+        plan.Requirements.Capabilities.Except(plain.Requirements.Capabilities).ShouldBe([StandardWorker.Capability]);
     }
 
     [Fact]

@@ -52,7 +52,6 @@ public sealed class StepDataPlanTests
     {
         var plan = CompilePlan("- {name: Make, id: make, command: [echo, x], outputs: [{name: id}], rollback: {command: [rm, -f, 'x-{{steps.make.id}}']}}");
         plan.Steps[1].Template!.DependsOnEarlierSteps.ShouldBeFalse();
-        plan.Requirements.Capabilities.ShouldContain(StepTemplate.OwnOutputsCapability);
 
         var filled = StepOutputSubstitution.SubstituteOutputs(plan.Steps[1], [new("steps.make.id", "7")], StepOrigin.FromPlan(plan));
 

@@ -69,7 +69,6 @@ public sealed class TargetSchemaTests
 
             option.FormatPlanned(option.Pin(Planned, plain)).ShouldBeNull(option.Name);
             option.FormatPlanned(option.Pin(Planned, host)).ShouldBe(SshOptionField.FormatValue(option.GetValue(host)).ShouldNotBeNull());
-            option.MinFormatLevel.ShouldBePositive(option.Name);
         }
     }
 

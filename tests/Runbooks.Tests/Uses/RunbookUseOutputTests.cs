@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Runbooks.Tests.Uses;
 
@@ -47,7 +48,7 @@ public sealed class RunbookUseOutputTests
 
         step.Command.Argv.ShouldBe(["kill", "-TERM", "steps.find.pid"]);
         step.Template!.Needs.ShouldBe(["steps.find.pid"]);
-        plan.Requirements.Capabilities.ShouldContain(StepTemplate.ArgumentsCapability);
+        plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
         var filled = StepOutputSubstitution.SubstituteOutputs(step, [new("steps.find.pid", "4711")], StepOrigin.FromPlan(plan));
         filled.Command.Argv.ShouldBe(["kill", "-TERM", "4711"]);
         filled.Digest.ShouldNotBe(step.Digest);

@@ -13,9 +13,6 @@ internal sealed record ReadOnlyProofResult(string? FailureReason, IReadOnlyList<
 {
     /// <summary>The <c>host:port</c> destinations of the proven invocations.</summary>
     public IReadOnlyCollection<(string Program, string Host)> Hosts { get; init; } = [];
-
-    /// <summary>Whether the proof accepts a variable name that the previous release does not.</summary>
-    public bool HasNewVariableName { get; init; }
 }
 
 /// <summary>
@@ -34,7 +31,6 @@ internal sealed class ReadOnlyCommandVerifier
     private readonly HashSet<(string Program, string Host)> _hosts = [];
     private string? _failureReason;
     private string? _exportedPathOrList;
-    private bool _hasNewVariableName;
     private bool _allowsSudo;
     private bool _checksVariables;
     private int _depth;
@@ -56,11 +52,7 @@ internal sealed class ReadOnlyCommandVerifier
             verifier.CheckSqlClients(command);
             verifier.CheckLaunchers();
             verifier.CheckHttpRequests(command);
-            return new ReadOnlyProofResult(verifier._failureReason, verifier._provenPrograms)
-            {
-                HasNewVariableName = verifier._hasNewVariableName
-                    || credentials.Variables.Any(name => ReadOnlyVariableRules.IsNewlyAllowed(name, isExported: true)),
-            };
+            return new ReadOnlyProofResult(verifier._failureReason, verifier._provenPrograms);
         }
         catch (UnsupportedShellException error)
         {
@@ -167,7 +159,6 @@ internal sealed class ReadOnlyCommandVerifier
             throw new UnsupportedShellException(name == "KUBECONFIG"
                 ? "a KUBECONFIG that is not one of the step's credentials"
                 : $"the variable {SanitizeNameForDisplay(name)}, which may change what a program does");
-        _hasNewVariableName |= ReadOnlyVariableRules.IsNewlyAllowed(name, isExported);
         if (isExported && (name.EndsWith("DIR", StringComparison.Ordinal)
             || values.Any(v => v.Dynamic || v.Text.Contains('/', StringComparison.Ordinal) || !ConstantVariableFinder.IsSingleWord(v.Text))))
             _exportedPathOrList ??= name;

@@ -117,7 +117,7 @@ internal sealed class StrictShellParseResult
 
     public bool HasLoop { get; set; }
 
-    /// <summary>Whether here-documents may contain <c>${name}</c>. Workers of earlier releases cannot prove such a script read-only.</summary>
+    /// <summary>Whether here-documents may contain <c>${name}</c>.</summary>
     public bool AllowsBracesInHereDocuments { get; init; }
 }
 

@@ -5,12 +5,7 @@ namespace Cavra.Actors.CommandAnalysis.Reading;
 /// <summary>The rules of <c>read-only-programs.txt</c>, by program name.</summary>
 internal sealed class ReadOnlyProgramTable(Dictionary<string, List<ReadOnlyProgramRule>> rules)
 {
-    private static readonly Lazy<ReadOnlyProgramTable> LazyPrevious = new(() => Load(includesNewLines: false));
-
-    public static ReadOnlyProgramTable Current { get; } = Load(includesNewLines: true);
-
-    /// <summary>The rules that workers of the previous release know.</summary>
-    public static ReadOnlyProgramTable Previous => LazyPrevious.Value;
+    public static ReadOnlyProgramTable Current { get; } = Load();
 
     /// <summary>The names of the programs. An entry whose name has a slash is used only by other code.</summary>
     public IEnumerable<string> Programs => rules.Keys.Where(name => !name.Contains('/', StringComparison.Ordinal));
@@ -47,9 +42,9 @@ internal sealed class ReadOnlyProgramTable(Dictionary<string, List<ReadOnlyProgr
         return false;
     }
 
-    private static ReadOnlyProgramTable Load(bool includesNewLines)
+    private static ReadOnlyProgramTable Load()
     {
         using var reader = new StreamReader(typeof(ReadOnlyProgramTable).Assembly.GetManifestResourceStream("read-only-programs.txt")!);
-        return ReadOnlyProgramTableParser.Parse(reader.ReadToEnd(), includesNewLines);
+        return ReadOnlyProgramTableParser.Parse(reader.ReadToEnd());
     }
 }

@@ -14,11 +14,10 @@ internal sealed class ReadOnlyProgramTableParser
         ["$sqlite3"] = SqlClientAnalyzer.Sqlite.QuerySyntax.Options,
     };
 
-    /// <param name="includesNewLines">Whether to read the lines that start with a plus sign, and the lines indented under them.</param>
     /// <exception cref="FormatException">A line is invalid.</exception>
-    public static ReadOnlyProgramTable Parse(string text, bool includesNewLines)
+    public static ReadOnlyProgramTable Parse(string text)
     {
-        var root = new ReadOnlyProgramTableParser().ReadEntries(text, includesNewLines);
+        var root = new ReadOnlyProgramTableParser().ReadEntries(text);
         var rules = new Dictionary<string, List<ReadOnlyProgramRule>>(StringComparer.Ordinal);
         foreach (var entry in root.Children)
         {
@@ -33,18 +32,16 @@ internal sealed class ReadOnlyProgramTableParser
         return new ReadOnlyProgramTable(rules);
     }
 
-    private Entry ReadEntries(string text, bool includesNewLines)
+    private Entry ReadEntries(string text)
     {
         List<Entry> open = [new Entry([])];
-        var skippedDepth = int.MaxValue;
         foreach (var (index, line) in text.Split('\n').Index())
         {
             var content = line.Trim();
             var depth = (line.Length - line.AsSpan().TrimStart(' ').Length) / 2;
-            if (content is "" or ['#', ..] || depth > skippedDepth)
+            if (content is "" or ['#', ..])
                 continue;
-            skippedDepth = content[0] == '+' && !includesNewLines ? depth : int.MaxValue;
-            if (depth != skippedDepth && (depth >= open.Count || !TryReadLine(content.TrimStart('+'), depth, open)))
+            if (depth >= open.Count || !TryReadLine(content, depth, open))
                 throw new FormatException($"Line {index + 1} of the table of read-only programs is invalid: {content}");
         }
 

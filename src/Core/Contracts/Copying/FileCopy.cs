@@ -8,9 +8,6 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.file-copy"), Immutable]
 public sealed record FileCopy(string Path, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] UploadedFile? Upload = null)
 {
-    /// <summary>The capability of a worker that transfers files.</summary>
-    public const string Capability = "file-copies";
-
     public const int MaxBytes = 1024 * 1024 * 1024;
 
     /// <summary>The size of every chunk but the last. Chunks are numbered from 1.</summary>

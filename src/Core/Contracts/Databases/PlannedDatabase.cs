@@ -8,12 +8,6 @@ namespace Cavra.Actors.Databases;
 [GenerateSerializer, Alias("cavra.planned-database"), Immutable]
 public sealed record PlannedDatabase
 {
-    /// <summary>The capability of a worker that can run steps against a database in the inventory.</summary>
-    public const string Capability = "database-steps";
-
-    /// <summary>The capability of a worker that supports <see cref="CountsAllRows"/>.</summary>
-    public const string RowTotalCapability = "row-totals";
-
     public const string ConnectorName = "database";
 
     /// <summary>The text of the step that checks both users' connections and privileges. It reads no rows.</summary>

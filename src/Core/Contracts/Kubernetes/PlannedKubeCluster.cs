@@ -7,12 +7,6 @@ namespace Cavra.Actors.Kubernetes;
 [GenerateSerializer, Alias("cavra.planned-kube-cluster"), Immutable]
 public sealed record PlannedKubeCluster
 {
-    /// <summary>The capability of a worker that can run steps against a Kubernetes cluster.</summary>
-    public const string Capability = "cluster-steps";
-
-    /// <summary>The capability of a worker that knows <see cref="Files"/>, <see cref="ReadsPod"/> and <see cref="DeletesReplica"/>.</summary>
-    public const string TypedCapability = "typed-cluster-commands";
-
     /// <summary>The prefix of every user name that Cavra impersonates, as in <c>cavra:alice</c>.</summary>
     public const string ImpersonatedUserPrefix = "cavra:";
 

@@ -43,9 +43,6 @@ public enum KeepReason
 [GenerateSerializer, Alias("cavra.host-health"), Immutable]
 public sealed record HostHealth
 {
-    /// <summary>The capability of a worker that supports <see cref="PlannedStep.OnUnhealthy"/>.</summary>
-    public const string Capability = "service-health";
-
     /// <summary>True if a health check failed, and no other command did.</summary>
     [Id(0), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool HasFailedCheck { get; init; }
 

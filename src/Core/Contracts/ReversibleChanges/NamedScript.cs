@@ -7,9 +7,6 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.named-script"), Immutable]
 public sealed record NamedScript(string Path)
 {
-    /// <summary>The capability of a worker that shows and checks scripts.</summary>
-    public const string Capability = "named-scripts";
-
     /// <summary>The most bytes of one script that approvers are shown.</summary>
     public const int MaxShownBytes = 64 * 1024;
 

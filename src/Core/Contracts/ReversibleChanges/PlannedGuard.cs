@@ -7,11 +7,6 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.planned-guard"), Immutable]
 public sealed record PlannedGuard(int TimeoutSeconds)
 {
-    public const string Capability = "lockout-guard";
-
-    /// <summary>The capability of a worker that also guards undos, units, home directories and sshd's socket unit.</summary>
-    public const string ExtendedCapability = "lockout-guard-2";
-
     public const int DefaultTimeoutSeconds = 60;
 
     /// <summary>How the guard makes sshd read its changed files: <c>reload</c> or <c>restart</c>. Null if that is not needed.</summary>

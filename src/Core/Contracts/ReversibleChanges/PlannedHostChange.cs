@@ -6,21 +6,6 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.planned-host-change"), Immutable]
 public sealed record PlannedHostChange
 {
-    /// <summary>The capability of a worker that previews and restores files and services on hosts, and undoes finished runs.</summary>
-    public const string Capability = "host-changes";
-
-    /// <summary>The capability of a worker that saves patterns and trees, and can run a step whose undo is refused.</summary>
-    public const string TreeCapability = "host-trees";
-
-    /// <summary>The capability of a worker that supports <see cref="IsKeptAfterFailedRead"/>.</summary>
-    public const string TrailingReadCapability = "trailing-reads";
-
-    /// <summary>The capability of a worker that previews and restores containers and Compose projects.</summary>
-    public const string ContainerCapability = "containers";
-
-    /// <summary>Starts the capability of a worker that reads the programs of a <see cref="Level"/>, such as <c>host-programs-11</c>.</summary>
-    public const string ProgramCapabilityPrefix = "host-programs-";
-
     /// <summary>The files and services, in the order in which the command uses them.</summary>
     [Id(0)] public ImmutableArray<HostChangeItem> Items { get; init; } = [];
 

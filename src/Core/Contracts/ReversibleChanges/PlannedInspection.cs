@@ -6,9 +6,6 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.planned-inspection"), Immutable]
 public sealed record PlannedInspection
 {
-    /// <summary>The capability of a worker that inspects hosts, and answers the password prompt of a typed sudo.</summary>
-    public const string Capability = "inspections";
-
     /// <summary>An inspection uses its step's frames, leases and certificates, with attempt numbers from this one.</summary>
     public const int FirstAttempt = 9001;
 

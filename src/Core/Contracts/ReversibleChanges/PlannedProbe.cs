@@ -6,9 +6,6 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.planned-probe"), Immutable]
 public sealed record PlannedProbe
 {
-    /// <summary>The capability of a worker that lists matches and limits a command to them.</summary>
-    public const string Capability = "host-probes";
-
     /// <summary>The displayed field of a step that has lists. Its value is <see cref="PreviewStep"/>.</summary>
     public const string Field = "listed_in_step";
 

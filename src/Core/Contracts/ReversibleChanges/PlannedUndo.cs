@@ -17,9 +17,6 @@ public sealed record PlannedUndo(SessionId Run, string RunKey, ImmutableArray<in
     /// <summary>The default time for which saved copies are kept.</summary>
     public static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(7);
 
-    /// <summary>The capability of a worker that undoes several runs in one step, and repeats restarts.</summary>
-    public const string JobCapability = "job-undo";
-
     /// <summary>The changes of older runs that the step also reverses, newest first. Default: none.</summary>
     [Id(230), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<UndoneSteps> Older { get; init; }
 
@@ -53,7 +50,7 @@ public sealed record PlannedUndo(SessionId Run, string RunKey, ImmutableArray<in
     /// <summary>The later changes on the step's hosts that must outlast it. Default: none.</summary>
     [Id(1440), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<StayingChange> Staying { get; init; }
 
-    /// <summary>Whether the step needs <see cref="JobCapability"/>.</summary>
+    /// <summary>Whether the step involves other runs, or repeats restarts.</summary>
     [JsonIgnore]
     public bool IsExtended => !Older.IsDefaultOrEmpty || !Assumed.IsDefaultOrEmpty || !Restarts.IsDefaultOrEmpty || !Staying.IsDefaultOrEmpty;
 

@@ -27,9 +27,6 @@ public sealed record InputFile(string Input, string Name, long Size, string Sha2
 
     public const int MaxNameLength = 200;
 
-    /// <summary>The worker capability required to pass input files to steps.</summary>
-    public const string Capability = "input-files";
-
     /// <summary>The directory in which steps find their input files.</summary>
     public const string Folder = "/run/cavra/files";
 

@@ -5,9 +5,6 @@ namespace Cavra.Actors.Sessions;
 // Patterns in a step's `keep` field match like bash globs with `globstar`, except that brackets and braces are literal characters.
 public sealed partial record KeptFile
 {
-    /// <summary>The capability of a worker that supports <c>**</c> and quotes file names for the host's shell.</summary>
-    public const string PatternCapability = "kept-file-patterns";
-
     /// <summary>The path segment that matches any number of directories.</summary>
     public const string AnyDepth = "**";
 
@@ -22,11 +19,8 @@ public sealed partial record KeptFile
     /// <summary>Returns true if the name contains a wildcard.</summary>
     public static bool ContainsWildcard(string name) => name.AsSpan().ContainsAny('*', '?');
 
-    /// <summary>Returns true if the pattern uses only characters that servers and workers below format level 7 accept.</summary>
-    public static bool HasPlainCharacters(string pattern) => PlainCharactersRegex().IsMatch(pattern);
-
-    /// <summary>Returns true if the pattern requires a worker with <see cref="PatternCapability"/>.</summary>
-    public static bool RequiresPatternCapability(string pattern) => !HasPlainCharacters(pattern) || pattern.Split('/').Contains(AnyDepth);
+    /// <summary>Returns true if the pattern has <c>**</c>, or characters that a shell needs quoted.</summary>
+    public static bool IsExtendedPattern(string pattern) => !PlainCharactersRegex().IsMatch(pattern) || pattern.Split('/').Contains(AnyDepth);
 
     /// <summary>Splits a pattern into path segments. A trailing <c>**</c> is expanded to match every file below that directory.</summary>
     public static string[] SplitPattern(string pattern) => pattern.Split('/') is var parts && parts[^1] == AnyDepth ? [.. parts, "*"] : parts;

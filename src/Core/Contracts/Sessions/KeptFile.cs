@@ -10,9 +10,6 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.kept-file"), Immutable]
 public sealed partial record KeptFile(string Name, long Size, string Sha256)
 {
-    /// <summary>The worker capability required to store artifacts.</summary>
-    public const string Capability = "kept-files";
-
     /// <summary>Only admins can download the artifacts in this directory, if their step has a grace period.</summary>
     public const string RecoveryDirectory = "recovery/";
 

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Sessions;
 
@@ -29,13 +30,17 @@ public static class PlanJson
         return Convert.ToHexStringLower(hash.Hash!);
     }
 
-    /// <summary>Reads a plan from its JSON.</summary>
+    /// <summary>Reads a stored plan, and replaces the aliases among its capabilities. It keeps its digest, to which its runs refer.</summary>
     public static async Task<SessionPlan> ReadPlanAsync(Stream json, CancellationToken cancellationToken)
     {
         // The value is reset when this method returns.
         CurrentInterner.Value = new();
-        return await JsonSerializer.DeserializeAsync<SessionPlan>(json, InterningOptions, cancellationToken)
+        var plan = await JsonSerializer.DeserializeAsync<SessionPlan>(json, InterningOptions, cancellationToken)
             ?? throw new JsonException("The plan is null.");
+        var capabilities = plan.Requirements.Capabilities;
+        return capabilities.Any(StandardWorker.IsAlias)
+            ? plan with { Requirements = plan.Requirements with { Capabilities = StandardWorker.ReplaceAliases(capabilities) } }
+            : plan;
     }
 
     /// <summary>Returns the JSON array of the steps, compressed with Brotli.</summary>

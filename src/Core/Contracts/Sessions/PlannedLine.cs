@@ -4,8 +4,6 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.planned-line"), Immutable]
 public sealed record PlannedLine
 {
-    public const string Capability = "prompt-lines";
-
     /// <summary>Whether the line receives values that its script does not contain. It then has neither a diff nor an automatic undo.</summary>
     [Id(0)] public bool ReceivesState { get; init; }
 

@@ -6,8 +6,6 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.planned-privacy"), Immutable]
 public sealed record PlannedPrivacy
 {
-    public const string Capability = "private-values";
-
     /// <summary>Which of the places where the command takes in values are private, counted from 0.</summary>
     [Id(0)] public ImmutableArray<int> Sites { get; init; } = [];
 

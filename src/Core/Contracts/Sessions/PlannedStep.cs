@@ -324,7 +324,7 @@ public sealed record PlannedStep
     /// <summary>Whether the step also runs when a failure or a cancellation stops the run after a change. Default: false.</summary>
     [Id(700), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsCleanup { get; init; }
 
-    /// <summary>The loop that repeats the step, or null. Plans below format 12 have only the command with all items.</summary>
+    /// <summary>The loop that repeats the step, or null. A stored plan may have only the command with all items.</summary>
     [Id(920), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedLoop? Loop { get; init; }
 
     /// <summary>Whether each item of the step's loop is a command of its own.</summary>
@@ -369,9 +369,6 @@ public sealed record PlannedStep
 [GenerateSerializer, Alias("cavra.credential-use"), Immutable]
 public sealed record CredentialUse(string Id, string? Env, int TtlSeconds)
 {
-    /// <summary>The capability of a worker that supports <see cref="PathEnv"/>.</summary>
-    public const string PathCapability = "credential-paths";
-
     /// <summary>The environment variable that receives the path of the credential's file. Default: none.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? PathEnv { get; init; }

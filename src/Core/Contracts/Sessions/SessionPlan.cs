@@ -15,13 +15,8 @@ public sealed record SessionPlan
     /// <summary>The maximum number of steps, which allows ten steps per host in the largest possible group.</summary>
     public const int MaxSteps = 10_000;
 
-    /// <summary>
-    /// The step count above which a worker needs <see cref="LongPlanCapability"/>, because it receives the whole plan in one message.
-    /// </summary>
+    /// <summary>The step count above which a run needs the standard worker, because a worker receives the whole plan in one message.</summary>
     public const int LongPlanThreshold = 1000;
-
-    /// <summary>The capability of a worker that accepts plans of any length.</summary>
-    public const string LongPlanCapability = "long-plans";
 
     /// <summary>The capability of a worker that accepts the steps of a large plan in compressed form.</summary>
     public const string CompressedPlanCapability = "compressed-plans";

@@ -124,9 +124,6 @@ public sealed record ShellState
 [GenerateSerializer, Alias("cavra.planned-terminal"), Immutable]
 public sealed record PlannedTerminal
 {
-    /// <summary>The capability of a worker that can save and restore shell state.</summary>
-    public const string Capability = "shell-state";
-
     /// <summary>The names that the step saves for later steps and for its rollback.</summary>
     [Id(0)] public ImmutableArray<string> Saves { get; init; } = [];
 

@@ -99,13 +99,4 @@ public sealed record StepTemplate
     /// Whether the step itself depends on earlier steps. If false, only its rollback is deferred, because it uses the step's own outputs.
     /// </summary>
     [JsonIgnore] public bool DependsOnEarlierSteps => When is not null || !Needs.IsDefaultOrEmpty;
-
-    /// <summary>The capability of a worker that supports rollbacks which use their own step's outputs.</summary>
-    public const string OwnOutputsCapability = "rollback-outputs";
-
-    /// <summary>The capability of a worker that supports <see cref="Arguments"/>.</summary>
-    public const string ArgumentsCapability = "step-arguments";
-
-    /// <summary>The capability of a worker that supports lists, loops and columns as outputs, and saves the files that outputs name.</summary>
-    public const string ListsCapability = "output-lists";
 }

@@ -28,9 +28,6 @@ public sealed record PlannedTarget
     [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? NetworkSegment { get; init; }
 
-    /// <summary>Returns the capability of a worker that can run steps on targets of the kind.</summary>
-    public static string GetCapability(string kind) => "target-" + kind;
-
     public TargetReference ToReference() => new(Kind, Name);
 
     public StepTarget ToStepTarget() => new(Kind, Name, Labels, () => this);

@@ -32,8 +32,6 @@ public enum EditedKind
 /// <param name="Path">The file, or the user of a crontab. To open one, a relative path or an empty user is enough.</param>
 public sealed partial record FileEditCommand(FileEditAction Action, EditedKind Kind, string Path)
 {
-    public const string Capability = "file-edits";
-
     /// <summary>The version of a file that does not exist.</summary>
     public const string NewVersion = "new";
 

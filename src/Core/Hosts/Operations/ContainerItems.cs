@@ -12,9 +12,6 @@ public static class ContainerItems
     /// <summary>How long a host waits for the health of a release. It leaves a minute of the shortest restore timeout for recording.</summary>
     private const int HealthTimeoutSeconds = 240;
 
-    public static bool AreUsedBy(PlannedStep step) => step.HostChange is { HasContainers: true } or { Probe.ListsContainers: true }
-        || (step.Undo is { Restarts: { IsDefault: false } restarts } && restarts.Any(item => item.IsContainer));
-
     /// <summary>Returns whether the item is a <c>docker compose up</c>.</summary>
     public static bool IsDeployment(HostChangeItem item) => item.IsContainer && item.Source.Split(' ')[0] == "up";
 

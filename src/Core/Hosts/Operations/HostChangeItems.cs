@@ -81,8 +81,6 @@ public static class HostChangeItems
         _ => $"the state of the service {item.Target}",
     };
 
-    internal static string FormatProgramCapability(int level) => FormattableString.Invariant($"{PlannedHostChange.ProgramCapabilityPrefix}{level}");
-
     internal static string FormatItem(HostChangeItem item) => string.Join(
         ' ', new[] { item.Action, item.Target, item.Name, item.Source, item.KeepsLink ? "keep" : "follow" }.Select(ShellQuoting.QuoteAlways));
 
@@ -94,7 +92,7 @@ public static class HostChangeItems
         .. step.HostChange is { IsKeptAfterFailedRead: true } ? ["kept after a failed read"] : Array.Empty<string>(),
         .. step.HostChange is { IsExpandedOnHost: true } ? ["expanded on host"] : Array.Empty<string>(),
         .. step.HostChange is { IsUndoOptional: true } ? ["optional undo"] : Array.Empty<string>(),
-        .. step.HostChange is { Level: > 0 and var level } ? [FormatProgramCapability(level)] : Array.Empty<string>(),
+        .. step.HostChange is { Level: > 0 and var level } ? [FormattableString.Invariant($"host-programs-{level}")] : Array.Empty<string>(),
         .. step.Rollback is { IsOnlyOffered: true } ? ["only offered"] : Array.Empty<string>(),
         .. (step.Undo?.ListRuns() ?? []).Select(run => $"undo {run.Format()}"),
         .. step.Undo is { Assumed.IsDefault: false } ? step.Undo.Assumed.Select(run => $"after {run.Format()}") : [],

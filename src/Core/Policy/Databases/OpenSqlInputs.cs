@@ -1,5 +1,3 @@
-using Cavra.Actors.Databases;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks;
@@ -40,13 +38,12 @@ public static class OpenSqlInputs
     public static SessionPlan LimitRows(SessionPlan real, SessionPlan general) => real with
     {
         Steps = [.. real.Steps.Zip(general.Steps, (step, twin) => UsesPlaceholder(twin) ? CountAllRows(step) : step)],
-        Requirements = real.Requirements with { Capabilities = real.Requirements.Capabilities.Add(PlannedDatabase.RowTotalCapability) },
     };
 
     /// <summary>Returns the declarations of a request. In a plan of future runs, they accept the placeholder.</summary>
     internal static ImmutableArray<InputDeclaration> ListDeclarations(CompileRequest request, Runbook runbook)
     {
-        if (!request.IsForFutureRuns || !request.Supports(FormatFeature.OpenSqlInputs))
+        if (!request.IsForFutureRuns)
             return runbook.Inputs;
         var open = request.InputsJson.Where(input => IsPlaceholder(input.Value)).Select(input => input.Key)
             .Intersect(new RunbookBehavior(runbook).SqlOnlyInputs, StringComparer.Ordinal).ToList();

@@ -2,7 +2,6 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Digests;
 using Cavra.Actors.Grants;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Kubernetes;
@@ -136,8 +135,7 @@ public sealed record CompileRequest : PlanningRequest
 
     internal override bool CanDeleteReplicaAlone => Policy.GetApprovalSettings(Profile).CanDeleteReplicaAlone && !IsEmergency;
 
-    internal override bool CanDeleteEndedPodsAlone =>
-        Policy.GetApprovalSettings(Profile).CanDeleteEndedPodsAlone && !IsEmergency && Supports(FormatFeature.EndedPodDeletions);
+    internal override bool CanDeleteEndedPodsAlone => Policy.GetApprovalSettings(Profile).CanDeleteEndedPodsAlone && !IsEmergency;
 
     internal override ImmutableArray<DeclaredTool> Tools => Policy.Tools;
 
@@ -183,9 +181,9 @@ public sealed record CompileRequest : PlanningRequest
         digest.WriteString(Runbook.RunbookId).WriteNumber(Version).WriteString(RunbookDigest).WriteBoolean(Origin is { Signed: true });
         digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
-        digest.WriteNumber(SharedFormatLevel).WriteBoolean(OmitsLateRowPreviews).WriteBoolean(PredatesV1);
+        digest.WriteBoolean(OmitsLateRowPreviews).WriteBoolean(PredatesV1);
         digest.WriteBoolean(InfersRollbacks).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
-        digest.WriteBoolean(CanDeferReadChecks).WriteBoolean(IsUnattended).WriteBoolean(InspectsChanges).WriteBoolean(IsForFutureRuns);
+        digest.WriteBoolean(IsUnattended).WriteBoolean(InspectsChanges).WriteBoolean(IsForFutureRuns);
         return digest.WriteBoolean(WasSavedAsWritten).WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
     }
 }

@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
@@ -39,7 +38,7 @@ internal sealed partial class GatePlanner(
     public ImmutableArray<PlannedGate> PlanGates(CompileRequest request, ValidationMode mode)
     {
         // An external engine decides on each final command just before its step.
-        _joinsKnownValues = request.Supports(FormatFeature.JoinedValueApprovals) && !request.HasExternalPolicy;
+        _joinsKnownValues = !request.HasExternalPolicy;
         SetCleanupsAside();
         if (request.UsesRunApproval && emergency is null)
             return PlanRunApproval();

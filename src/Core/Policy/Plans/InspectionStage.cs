@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.Databases;
@@ -24,8 +23,7 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
 
     private CredentialFileDetector CredentialFiles => field ??= new(request.Policy.CredentialFiles);
 
-    private bool CanEstimate => request.Supports(FormatFeature.Estimates)
-        && request is { IsUnattended: false, DeclinesDiff: false }
+    private bool CanEstimate => request is { IsUnattended: false, DeclinesDiff: false }
         && steps[0].Planned.StepId != SqlScript.PrecheckStepId
         && Estimates.Count < MaxEstimates;
 

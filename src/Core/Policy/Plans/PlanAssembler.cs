@@ -4,9 +4,9 @@ using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Policy.Plans;
 
@@ -58,47 +58,21 @@ internal static class PlanAssembler
         return rounds.Count == 0 ? default : [.. rounds];
     }
 
-    /// <summary>Combines the runbook's worker requirements with the capabilities that its connectors and credentials require.</summary>
+    /// <summary>Combines the runbook's worker requirements with the capabilities that its steps and credentials require.</summary>
     private static WorkerRequirements BuildWorkerRequirements(
         CompileRequest request, TargetEnvironment environment, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
         var declared = request.Runbook.WorkerRequirements;
         var forCredentials = steps.SelectMany(s => s.Planned.Credentials)
             .Select(c => request.Credentials?.GetValueOrDefault(c.Id)?.Environments.GetValueOrDefault(environment)).OfType<string>();
-        var forConnectors = steps.SelectMany(s =>
-            StepConnectorRegistry.GetForStep(s.Planned).GetRequiredCapabilities(s.Planned).Concat(PlannedStepFields.GetRequiredCapabilities(s.Step)));
-        // Require a capability for each newer feature, because older workers would compute a different digest.
-        string[] forFiles = steps.Exists(s =>
-            !s.Planned.Files.IsDefaultOrEmpty || s.Planned is { Hosts.IsDefaultOrEmpty: false, Outputs.IsDefaultOrEmpty: false }
-        )
-            ? [InputFile.Capability]
-            : [];
-        string[] forArguments = steps.Exists(s => s.Planned.Template is { Arguments.IsDefault: false }) ? [StepTemplate.ArgumentsCapability] : [];
-        string[] forOwnOutputs = steps.Exists(s => s.Planned is { Template.Rollback: { } rollback, StepId: { } id }
-            && StepOutputSubstitution.GetOwnOutputReferences(id, rollback).Any())
-            ? [StepTemplate.OwnOutputsCapability]
-            : [];
-        var forReads = ExtendedReadDetector.ListCapabilities(steps.Select(s => s.Planned), request.Profile, request.Policy);
-        string[] forFolders = steps.Exists(s => StepFolder.RequiresCapability(s.Step)) ? [StepFolder.Capability] : [];
-        var forTargets = steps.SelectMany(s => TargetKinds.DescribeAccess(s.Planned).Capabilities);
-        string[] forLongPlan = steps.Count > SessionPlan.LongPlanThreshold ? [SessionPlan.LongPlanCapability] : [];
-        return declared with
-        {
-            Capabilities =
-            [
-                .. declared.Capabilities.Concat(forCredentials).Concat(forConnectors).Concat(forFiles).Concat(forArguments).Concat(forOwnOutputs)
-                    .Concat(forLongPlan).Concat(forTargets).Concat(forFolders).Concat(forReads)
-                    .Concat(steps.Exists(s => NeedsListsCapability(s.Planned)) ? [StepTemplate.ListsCapability] : [])
-                    .Concat(steps.Exists(s => PrivacyPlanner.NeedsCapability(s.Planned)) ? [PlannedPrivacy.Capability] : [])
-                    .Concat(WorkerPresetRules.GetRequiredCapabilities(request.Policy, request.Profile))
-                    .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
-            ],
-        };
+        var planned = steps.ConvertAll(s => s.Planned);
+        var forSteps = planned.SelectMany(step =>
+            StepConnectorRegistry.GetForStep(step).GetRequiredCapabilities(step).Concat(TargetKinds.DescribeAccess(step).Capabilities));
+        var capabilities = declared.Capabilities.Concat(forCredentials).Concat(forSteps)
+            .Concat(CustomWorkerRule.CanRun(planned) ? [] : [StandardWorker.Capability])
+            .Concat(WorkerPresetRules.GetRequiredCapabilities(request.Policy, request.Profile));
+        return declared with { Capabilities = StandardWorker.ReplaceAliases(capabilities) };
     }
-
-    private static bool NeedsListsCapability(PlannedStep step) =>
-        step.Template is { Lists.IsDefault: false } or { ForEach.IsDefault: false } or { FillsHostChange: true }
-        || (!step.Outputs.IsDefault && step.Outputs.Any(output => output.IsList || output.Column is not null));
 
     /// <summary>
     /// Merges the covering gates into the step's decision. A manual gate changes the verdict to <c>require_approval</c> and puts the gate's

@@ -1,6 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Inspections;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
@@ -20,7 +19,7 @@ internal static class ReadSearchPlanner
     public static void AddInspections(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
         var offersGrants = request.Policy.GetApprovalSettings(request.Profile).ShouldOfferReadGrants;
-        if (!request.Supports(FormatFeature.ReadInspections) || !offersGrants || request.Runbook.RunbookId != AdHocCommand.RunbookId)
+        if (!offersGrants || request.Runbook.RunbookId != AdHocCommand.RunbookId)
             return;
         if (!steps.TrueForAll(entry => entry.Planned.IsProvenReadOnly))
             return;
@@ -35,13 +34,8 @@ internal static class ReadSearchPlanner
     }
 
     /// <summary>Returns whether the read names no credentials, and its inspection covers everything else that it reads.</summary>
-    public static bool IsSafeOrInspected(CompileRequest request, PlannedStep step)
-    {
-        if (request.Supports(FormatFeature.ReadInspections))
-            return Find(request, step) is { } searches && (searches.Count == 0 || step.Inspection is not null);
-        var question = PolicyQuestion.ForStep(step, request.Profile);
-        return CredentialReadFinder.FindRead(question, question.AnalyzeCommand(request.Policy), request.Policy) is null;
-    }
+    public static bool IsSafeOrInspected(CompileRequest request, PlannedStep step) =>
+        Find(request, step) is { } searches && (searches.Count == 0 || step.Inspection is not null);
 
     /// <summary>Returns null if the read must ask whatever the host has.</summary>
     private static List<FileSearch>? Find(CompileRequest request, PlannedStep step)
@@ -57,8 +51,7 @@ internal static class ReadSearchPlanner
                 return null;
         }
 
-        var inspectsNamedFiles = request.Supports(FormatFeature.NamedFileInspections);
-        searches = [.. searches.Where(search => inspectsNamedFiles || !search.IsNamedFile).DistinctBy(InspectionScript.FormatSearch)];
+        searches = [.. searches.DistinctBy(InspectionScript.FormatSearch)];
         var namedCount = searches.Count(search => search.IsNamedFile);
         return namedCount <= MaxNamedFiles && searches.Count - namedCount <= MaxSearches ? searches : null;
     }

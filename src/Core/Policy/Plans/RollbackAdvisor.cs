@@ -13,7 +13,7 @@ internal static class RollbackAdvisor
     public static string AdviseOnMissingRollbacks(List<PlannedStep> steps, CompileRequest request)
     {
         var covered = steps.Where(step => CanInferRollback(step, request)).Take(MaxListedSteps).ToList();
-        if (covered.Count > 0 && request.SavedCopyLifetime > TimeSpan.Zero)
+        if (covered.Count > 0)
             return $" 'rollback: auto' would work for step {string.Join(", ", covered.Select(step => step.Number))}.";
         if (TargetKinds.Find<IMissingUndoRules>(steps[0])?.Advise(steps[0], request) is not { } advice)
             return "";

@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts.Terminals;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Inputs;
@@ -63,7 +62,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
                 : template,
             Omitted = omitted,
             IsCleanup = step.IsCleanup,
-            Loop = step.ForEach.IsEmpty || !request.Supports(FormatFeature.LoopItems) ? null : _dataPlanner.PlanLoop(step),
+            Loop = step.ForEach.IsEmpty ? null : _dataPlanner.PlanLoop(step),
             OnFailure = ResolveFailureAction(phase, step, rollsBackEarlier),
             IsUnattended = request.IsUnattended && step is { OnFailure: not OnFailure.Pause, Ask: null },
         };
@@ -72,8 +71,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
         planned = AddShellState(planned, step);
         if (_secretBinder.FindProblem(planned, step, connector, values) is { } secretProblem)
             ValueProblems.TryAdd(number, secretProblem);
-        var canAssumeRead = request is { CanDeferReadChecks: true, IsReadOnly: false };
-        return canAssumeRead ? DeferredReadChecker.AssumeRead(planned, request.Profile, request.Policy) : planned;
+        return request.IsReadOnly ? planned : DeferredReadChecker.AssumeRead(planned, request.Profile, request.Policy);
     }
 
     /// <summary>Adds the names that later steps need from the step's shell. Call it after all steps are bound.</summary>

@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepData;
@@ -11,9 +10,6 @@ internal static class StepFlowRules
 {
     public static void Apply(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        if (!request.Supports(FormatFeature.StepFlow))
-            return;
-
         var hasCleanup = steps.Exists(entry => entry.Planned.IsCleanup);
         var tested = steps.SelectMany(entry => PerHostOutputResolver.ListConditionValues(entry.Planned)).ToHashSet(StringComparer.Ordinal);
         for (var index = 0; index < steps.Count; index++)

@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts.Terminals;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -49,7 +48,7 @@ internal sealed class StepPlanner
         planned = ReadOnEveryHost(PlanAccess(planned, step));
         if (SecretInputBinder.FindDerivedProblem(planned) is { } secretProblem)
             Binder.ValueProblems.TryAdd(number, secretProblem);
-        var isChange = _request.Supports(FormatFeature.LockAndCheckMarks) && !planned.IsProvenReadOnly;
+        var isChange = !planned.IsProvenReadOnly;
         planned = planned with
         {
             RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null },
@@ -98,8 +97,7 @@ internal sealed class StepPlanner
         ImmutableArray<string> targets = [.. planned.Targets.Union(locks, StringComparer.Ordinal)];
 
         // A run can narrow a lock to the scopes that a dry run has touched, but not one that an author has declared.
-        var isDeclared = planned.Undo is null && _request.Supports(FormatFeature.NamespaceLocks)
-            && locks.Exists(name => TargetLockNames.HasScopes(name) && planned.Targets.Contains(name));
+        var isDeclared = planned.Undo is null && locks.Exists(name => TargetLockNames.HasScopes(name) && planned.Targets.Contains(name));
         return planned with
         {
             Targets = targets,

@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts.TrailingReads;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
@@ -17,12 +16,11 @@ internal static class TrailingReadRule
         var lastChange = steps.FindLast(entry => entry.Planned is { IsChange: true, IsRepeatableCheck: false }).Planned;
         if (lastChange is null)
             return;
-        var canKeepChange = request.Supports(FormatFeature.ChangesKeptAfterFailedReads);
         var items = steps.SelectMany(entry => entry.Planned.HostChange?.Items ?? []).Distinct().ToList();
         for (var i = 0; i < steps.Count; i++)
         {
             var (step, source) = steps[i];
-            if (step.LineNumber == lastChange.LineNumber && canKeepChange)
+            if (step.LineNumber == lastChange.LineNumber)
                 steps[i] = (HostChangeSteps.KeepAfterFailedRead(step), source);
             var isTrailing = step.LineNumber > lastChange.LineNumber;
             if (isTrailing && step.OnFailure == OnFailure.Rollback && TrailingReadAnalyzer.IsPlainRead(step.Command, items))

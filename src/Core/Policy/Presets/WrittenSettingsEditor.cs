@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Reading;
 
@@ -10,9 +9,7 @@ public static class WrittenSettingsEditor
     private const string Section = "settings";
 
     /// <summary>Returns the name of a setting in the policy that a cluster at the format level cannot read, or null.</summary>
-    public static string? FindUnreadable(PolicyData? policy, int formatLevel) => policy?.Preset is null
-        ? null
-        : GetSettings(PolicyYamlWriter.Read(policy.Text)).FirstOrDefault(field => !IsReadable(field.Name, formatLevel))?.Name;
+    public static string? FindUnreadable(PolicyData? policy, int formatLevel) => null;
 
     /// <summary>Returns the text with the policy's own values of its withheld settings.</summary>
     internal static string WriteWithheld(PolicyData policy)
@@ -78,16 +75,6 @@ public static class WrittenSettingsEditor
         fields.Select(field => $"{new string(' ', indent)}{field.Name}: {((RawScalar)field.Value).Text}");
 
     private static IReadOnlyList<RawField> GetSettings(RawMap root) => root[Section] is RawMap settings ? settings.Fields : [];
-
-    private static bool IsReadable(string name, int formatLevel) => name switch
-    {
-        WrittenPresetSettings.EndedPodDeletions => formatLevel >= FormatFeature.EndedPodDeletions,
-        WrittenPresetSettings.RunbookFailures or WrittenPresetSettings.PodReads or WrittenPresetSettings.ReplicaDeletions or "on_call_reads" =>
-            formatLevel >= FormatFeature.FailureAndPodSettings,
-        WrittenPresetSettings.RootLogins or "read_grant_scope" or "source_and_socat" or "slack_approvals" =>
-            formatLevel >= FormatFeature.RootLoginAndSlackSettings,
-        _ => formatLevel >= FormatFeature.WrittenPresetSettings || !WrittenPresetSettings.All.Any(setting => setting.Name == name),
-    };
 
     private static bool IsWritten(RawField field) => WrittenPresetSettings.All.Any(setting => setting.Name == field.Name);
 }

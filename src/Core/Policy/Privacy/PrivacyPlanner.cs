@@ -67,9 +67,6 @@ public static class PrivacyPlanner
             step.Privacy is { } privacy && HasOnlyOwnValues(step, requester) ? step with { Privacy = privacy with { ShowsValues = true } } : step;
     }
 
-    public static bool NeedsCapability(PlannedStep step) => step.Privacy is not null
-        || (step.Inspection is { Searches.IsDefault: false } inspection && inspection.Searches.Any(search => search.IsNamedFile));
-
     /// <summary>The reason why a step is not a proven read can quote its arguments.</summary>
     public static PlannedGate HideValues(PlannedGate gate, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {

@@ -27,8 +27,8 @@ internal static class ContainerRules
             _ => false,
         };
 
-    /// <summary>Returns whether the command is a read that a worker of release 1.0.0 takes for a change.</summary>
-    public static bool IsNewRead(AnalyzedCommand command) => command.AppearsReadOnly
+    /// <summary>Returns whether the command reads a Compose project's configuration, statistics or ports, or selects its files.</summary>
+    public static bool IsComposeProjectRead(AnalyzedCommand command) => command.AppearsReadOnly
         && ListWords(command) is ["compose", .. var words]
         && words.Any(word => word.Split('=')[0] is "config" or "stats" or "port" or "--env-file" or "--project-directory");
 

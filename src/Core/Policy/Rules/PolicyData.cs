@@ -238,7 +238,7 @@ public sealed class PolicyData
 
     internal ImmutableArray<EmergencyRule> Emergencies { get; init; } = [];
 
-    /// <summary>The access list, which releases before format level 9 cannot read.</summary>
+    /// <summary>The access list.</summary>
     public ImmutableArray<AccessRule> AccessRules { get; internal init; } = [];
 
     /// <summary>The IDs, or ID prefixes followed by <c>*</c>, of the runbooks that always use <c>prod-critical</c> in prod.</summary>

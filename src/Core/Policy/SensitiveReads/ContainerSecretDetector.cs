@@ -28,7 +28,7 @@ internal static class ContainerSecretDetector
             words = words[(ComposeValueOptions.Contains(option) ? 2 : 1)..];
         if (command.AppearsReadOnly && ReadsOtherFiles(all[..^words.Length]))
             return true;
-        if (ContainerRules.IsNewRead(command) && command.Arguments.SkipLast(words.Length).Any(word => word.Dynamic))
+        if (ContainerRules.IsComposeProjectRead(command) && command.Arguments.SkipLast(words.Length).Any(word => word.Dynamic))
             return true;
         return words is ["config" or "convert", ..]
             && !words.Any(word => word is "-q" or "--quiet" or "--services" or "--images" or "--volumes" or "--profiles" or "-o" or "--output");

@@ -1,7 +1,6 @@
 using Cavra.Actors.Digests;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
@@ -77,7 +76,7 @@ public static class GrantBinding
 
     internal static RunDefinition? CreateDefinition(CompileRequest request, InputValidationResult inputs)
     {
-        if (!request.Supports(FormatFeature.RunDefinitions) || request.Policy.Preset is null)
+        if (request.Policy.Preset is null)
             return null;
         if (request.Runbook.RunbookId is AdHocCommand.RunbookId or PlannedUndo.RunbookId)
             return null;

@@ -25,7 +25,6 @@ public static class PolicySuggester
     private static readonly string[] PlaceholderPrefixes = ["steps.", "/value-from-step-", "value-from-step-"];
 
     /// <param name="readOnlyCommands">The commands that the user declares read-only, each as its first words, such as <c>ceph status</c>.</param>
-    /// <param name="canLimitArguments">Whether every server and worker can read <c>arguments</c> in an entry.</param>
     public static PolicySuggestion Suggest(
         SessionPlan plan, PolicyData active, IReadOnlyList<string> readOnlyCommands, bool canLimitArguments = true)
     {
@@ -40,7 +39,7 @@ public static class PolicySuggester
         var withTools = PolicyTextEditor.AddEntries(active, "tools", tools);
         var allowed = MergeEntries(questions.Select(q => q.Question).SelectMany(question =>
                 PolicyEvaluator.FindUnlistedCommands(question, question.AnalyzeCommand(withTools), withTools)
-                    .Select(command => CreateEntry(command, question, withTools, canLimitArguments)).OfType<AllowListEntry>())).ToList();
+                    .Select(command => CreateEntry(command, question, withTools)).OfType<AllowListEntry>())).ToList();
         var entries = allowed.ConvertAll(PolicyTextEditor.FormatAllowEntry);
         var suggested = PolicyTextEditor.AddEntries(withTools, "allow", entries);
         var denials = questions.Select(q => (q.Subject, Decision: PolicyEvaluator.Evaluate(q.Question, suggested)))
@@ -111,7 +110,7 @@ public static class PolicySuggester
     }
 
     /// <summary>Returns the most restrictive entry that allows the command, or null if no entry should.</summary>
-    private static AllowListEntry? CreateEntry(AnalyzedCommand command, PolicyQuestion question, PolicyData data, bool canLimitArguments)
+    private static AllowListEntry? CreateEntry(AnalyzedCommand command, PolicyQuestion question, PolicyData data)
     {
         // Policy cannot see what sudo runs if it does not understand the options.
         if (command.BecomeUser is null && BecomeInvocation.IsSudoOrDoas(command.Program))
@@ -126,7 +125,7 @@ public static class PolicySuggester
             IsReadOnly = command.AppearsReadOnly && !isOwnFile,
             Accounts = command.BecomeUser is { } account ? [account] : [],
         };
-        if (canLimitArguments && !entry.StepShell)
+        if (!entry.StepShell)
             entry = entry with { Arguments = [[.. command.Arguments.Select(CreateArgumentPattern)]] };
         else if (command.Writes.Count > 0 && !command.Writes.Any(file => IsPlaceholder(file) || file.EndsWith('*')))
             entry = entry with { WritableFiles = [.. command.Writes] };

@@ -24,10 +24,8 @@ internal static class SuggestionScopeDescriber
 
     /// <summary>Describes the entries in which a whole argument is open, and which may therefore allow a different operation.</summary>
     public static IEnumerable<string> ListOpenEntries(IReadOnlyList<AllowListEntry> entries) =>
-        entries.Where(entry => entry is { StepShell: false, IsReadOnly: false }).SelectMany(entry => entry.Arguments.IsEmpty
-            ? [$"The entry for {entry.Programs[0]} cannot be limited to the runbook's arguments while servers or workers run an older release. "
-                + $"Upgrade them first, or accept that it allows {DescribeWholeEntry(entry)}."]
-            : entry.Arguments.Where(patterns => patterns.Any(IsOpen)).Select(patterns =>
+        entries.Where(entry => entry is { StepShell: false, IsReadOnly: false })
+            .SelectMany(entry => entry.Arguments.Where(patterns => patterns.Any(IsOpen)).Select(patterns =>
                 $"Cavra cannot tell what every argument of `{Format(entry, patterns)}` contains, so the entry allows more than the runbook needs. "
                 + "Write the value in the command or pass it as an input, or accept the wider entry."))
             .Concat(entries.SelectMany(ListInterpreterCalls).Select(call =>
@@ -45,17 +43,8 @@ internal static class SuggestionScopeDescriber
 
     private static IEnumerable<string> DescribeEntry(AllowListEntry entry) =>
         entry.StepShell ? ["Any script whose commands are all allowed."]
-        : entry.Arguments.IsEmpty ? [$"Because the entry has no `arguments`: {DescribeWholeEntry(entry)}."]
         : entry.Arguments.Where(patterns => patterns.Any(pattern => ArgumentPatternMatcher.GetPrefix(pattern) is not null))
             .Select(patterns => DescribeWildcards(entry, patterns));
-
-    private static string DescribeWholeEntry(AllowListEntry entry)
-    {
-        var (program, kind) = (entry.Programs[0], entry.IsReadOnly ? "read-only " : "");
-        return !entry.WritableFiles.IsEmpty ? $"every {program} command that writes only {string.Join(", ", entry.WritableFiles)}"
-            : !entry.Subcommands.IsEmpty ? $"every {kind}{program} command whose first operand is {string.Join(" or ", entry.Subcommands)}"
-            : $"every {kind}{program} command";
-    }
 
     private static string DescribeWildcards(AllowListEntry entry, ImmutableArray<string> patterns)
     {

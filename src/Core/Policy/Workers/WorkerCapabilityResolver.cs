@@ -1,7 +1,7 @@
-using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Policy.Workers;
 
@@ -12,17 +12,10 @@ public static class WorkerCapabilityResolver
     public static ImmutableArray<BuiltInCapability> BuiltInCapabilities { get; } =
     [
         .. StepConnectorRegistry.All.SelectMany(c => c.BuiltInCapabilities).DistinctBy(c => c.Name),
-        new(InputFile.Capability),
-        new(StepFolder.Capability),
-        new(ExtendedReadDetector.Capability),
-        new(ExtendedReadDetector.ChecksCapability),
+        new(StandardWorker.Capability),
         new(Rollout.StopCapability),
-        new(StepTemplate.ArgumentsCapability),
-        new(StepTemplate.ListsCapability),
-        new(StepTemplate.OwnOutputsCapability),
-        new(SessionPlan.LongPlanCapability),
         new(SessionPlan.CompressedPlanCapability),
-        .. PlannedStepFields.Capabilities.Select(name => new BuiltInCapability(name)),
+        new(StepEstimate.Capability),
     ];
 
     /// <summary>Returns instructions for adding a capability to a worker.</summary>
@@ -30,13 +23,12 @@ public static class WorkerCapabilityResolver
         capability == WorkerPresetRules.Capability ? "to let a worker accept the team preset, restart it with `--policy team`"
         : BuiltInCapabilities.FirstOrDefault(c => c.Name == capability)?.Advice ?? $"start a worker with --capabilities {capability}";
 
-    /// <summary>Returns the capabilities that a runbook and its steps require. The runbook does not have to be stored.</summary>
-    public static ImmutableSortedSet<string> GetRequiredCapabilities(Runbook runbook)
+    /// <summary>Returns the capabilities that a runbook and its connectors require. The runbook does not have to be stored.</summary>
+    public static ImmutableArray<string> GetRequiredCapabilities(Runbook runbook)
     {
-        var declared = runbook.WorkerRequirements.Capabilities.ToImmutableSortedSet(StringComparer.Ordinal);
-        return declared.Union(runbook.EnumerateAllSteps().SelectMany(s =>
-            StepConnectorRegistry.FindByName(s.Step.Connector)!.GetRequiredCapabilities(CreateStubStep(s.Step))
-                .Concat(PlannedStepFields.GetRequiredCapabilities(s.Step))));
+        var forConnectors = runbook.EnumerateAllSteps()
+            .SelectMany(s => StepConnectorRegistry.FindByName(s.Step.Connector)!.GetRequiredCapabilities(CreateStubStep(s.Step)));
+        return StandardWorker.ReplaceAliases(runbook.WorkerRequirements.Capabilities.Concat(forConnectors));
     }
 
     /// <summary>
@@ -63,7 +55,6 @@ public static class WorkerCapabilityResolver
         Name = step.Name,
         Phase = StepPhase.Main,
         Command = step.Command,
-        Become = step.Become ?? step.Rollback?.Become,
         Services = step.Services.IsEmpty ? default : step.Services,
         SandboxProfile = "",
         Decision = new PolicyDecision { Verdict = Verdict.Deny, Reason = "", Revision = "" },

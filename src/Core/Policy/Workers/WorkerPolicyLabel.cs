@@ -2,7 +2,7 @@ using Cavra.Actors.Policy.Rules;
 
 namespace Cavra.Actors.Policy.Workers;
 
-/// <summary>The registration label with which a worker reports the policy that it enforces. Workers of earlier releases report none.</summary>
+/// <summary>The registration label with which a worker reports the policy that it enforces. A custom worker may report none.</summary>
 public static class WorkerPolicyLabel
 {
     public const string Name = "policy";

@@ -4,10 +4,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Policy.Workers;
 
-/// <summary>
-/// Keeps runs under the <c>team</c> preset away from workers whose operators have not agreed to it. Workers of earlier releases never
-/// advertise the capability.
-/// </summary>
+/// <summary>Keeps runs under the <c>team</c> preset away from workers whose operators have not agreed to it.</summary>
 public static class WorkerPresetRules
 {
     /// <summary>The capability of a worker that accepts the <c>team</c> preset.</summary>

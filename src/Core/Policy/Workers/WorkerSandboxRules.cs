@@ -5,10 +5,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Policy.Workers;
 
-/// <summary>
-/// Determines which sandbox profiles a worker cannot run, and why. A worker reports each such profile in a label, because every release
-/// accepts labels.
-/// </summary>
+/// <summary>Determines which sandbox profiles a worker cannot run, and why. A worker reports each such profile in a label.</summary>
 public static class WorkerSandboxRules
 {
     /// <summary>The label of a worker in a container: <c>docker</c> or <c>kubernetes</c>.</summary>

@@ -43,9 +43,9 @@ public static class AdHocRunbookBuilder
             return FailValidation("cluster", "is required to copy a pod's file or to save a Secret", out refusal);
 
         var hasSql = command.GetAllCommands().Any(c => c.Database is not null);
-        var loaded = RunbookLoader.LoadCommands(BuildRunbookJson(command, formatLevel), hasSql);
+        var loaded = RunbookLoader.LoadCommands(BuildRunbookJson(command), hasSql);
         if (loaded.Runbook is { } runbook)
-            return CompleteSteps(runbook, command, formatLevel, out refusal);
+            return CompleteSteps(runbook, command, out refusal);
         var errors = loaded.Problems
             .GroupBy(p => MapToRequestField(p.Path))
             .ToImmutableSortedDictionary(g => g.Key, g => g.Select(p => p.Message).Distinct().ToImmutableArray(), StringComparer.Ordinal);
@@ -56,19 +56,19 @@ public static class AdHocRunbookBuilder
         return null;
     }
 
-    private static Runbook? CompleteSteps(Runbook runbook, AdHocCommand request, int formatLevel, out Refusal? refusal)
+    private static Runbook? CompleteSteps(Runbook runbook, AdHocCommand request, out Refusal? refusal)
     {
         var lines = new PromptLinePlanner(request);
         var steps = runbook.Steps.Zip(request.GetAllCommands(), (step, command) =>
         {
-            step = MarkRollback(RestoreForeignTemplates(step, command, formatLevel), command) with
+            step = MarkRollback(RestoreForeignTemplates(step, command), command) with
             {
                 CanExtendTimeout = request.IsAttended && command.Timeout is null,
                 TypedOptions = command.Cluster is null ? null : new(command.DefaultNamespace, command.Files, command.NoRollback is not null),
                 SqlSecrets = command.Secrets,
                 Login = command.Login,
                 TypedFolder = command.Folder,
-                TestsHost = request.TestsHost && formatLevel >= FormatFeature.HostTests,
+                TestsHost = request.TestsHost,
             };
             step = step with { Copy = command.Copy };
             if (command.Folder is { } folder)
@@ -114,11 +114,11 @@ public static class AdHocRunbookBuilder
 
     private static bool IsReplacedForValidation(string text) => InputTemplateParser.HasTemplate(text) || FileEditCommand.Parse(text) is not null;
 
-    private static RunbookStep RestoreForeignTemplates(RunbookStep step, AdHocCommand command, int formatLevel)
+    private static RunbookStep RestoreForeignTemplates(RunbookStep step, AdHocCommand command)
     {
-        if (IsReplacedForValidation(command.Text)) step = step with { Command = ToStepCommand(command.Text, command, formatLevel) };
+        if (IsReplacedForValidation(command.Text)) step = step with { Command = ToStepCommand(command.Text, command) };
         return command.Rollback is { } rollback && IsReplacedForValidation(rollback)
-            ? step with { Rollback = step.Rollback! with { Command = ToStepCommand(rollback, command, formatLevel) } }
+            ? step with { Rollback = step.Rollback! with { Command = ToStepCommand(rollback, command) } }
             : step;
     }
 
@@ -159,34 +159,29 @@ public static class AdHocRunbookBuilder
     }
 
     /// <summary>People paste bash, and <c>sh</c> can run the same text with another result, as its <c>echo</c> does with a backslash.</summary>
-    private static StepCommand ToBashCommand(string text, int formatLevel)
+    private static StepCommand ToBashCommand(string text)
     {
         var command = ToStepCommand(text);
         if (text.StartsWith("#!", StringComparison.Ordinal) || (!command.Shell && !BashFeatureFinder.IsBashBuiltin(command.Argv)))
             return command;
-        if (formatLevel >= FormatFeature.BashFallback)
-            return new() { Argv = [AdHocScript.Header + text.Trim()], Shell = true };
-        // An older worker cannot fall back to sh on a host without bash.
-        if (BashFeatureFinder.Find(text) is null)
-            return command;
-        return new() { Argv = ["#!/usr/bin/env bash\nset -eu\n" + text.Trim()], Shell = true };
+        return new() { Argv = [AdHocScript.Header + text.Trim()], Shell = true };
     }
 
     /// <summary>As with ssh, neither a failure nor an unset variable stops the script, and a first line with <c>#!</c> is a comment.</summary>
-    private static StepCommand ToWrappedCommand(string text, int formatLevel) =>
-        ToBashCommand(text, formatLevel) is { Shell: false } plain ? plain : PromptScript.Create(text.Trim(), [], "+eu");
+    private static StepCommand ToWrappedCommand(string text) =>
+        ToBashCommand(text) is { Shell: false } plain ? plain : PromptScript.Create(text.Trim(), [], "+eu");
 
     /// <summary>A notebook's block runs as it would in a terminal: in its own shell, and without stopping at the first failure.</summary>
-    private static StepCommand ToStepCommand(string text, AdHocCommand source, int formatLevel)
+    private static StepCommand ToStepCommand(string text, AdHocCommand source)
     {
         if (source.Database is not null)
             return new() { Argv = [text] };
         if (FileEditCommand.Parse(text) is not null)
             return new() { Argv = [text], Shell = true };
         if (source is { IsWrapped: true, Hosts.IsDefaultOrEmpty: false })
-            return ToWrappedCommand(text, formatLevel);
+            return ToWrappedCommand(text);
         if (source.Block is not { } block)
-            return source is { Hosts.IsDefaultOrEmpty: true, Target: null } ? ToStepCommand(text) : ToBashCommand(text, formatLevel);
+            return source is { Hosts.IsDefaultOrEmpty: true, Target: null } ? ToStepCommand(text) : ToBashCommand(text);
         if (MarkdownTerminalTracker.CreateCommand(text, block.Shell) is { Shell: false } plain)
             return plain;
         var shebang = block.Shell == "sh" || text.StartsWith("#!", StringComparison.Ordinal) ? "" : $"#!/usr/bin/env {block.Shell}\n";
@@ -222,7 +217,7 @@ public static class AdHocRunbookBuilder
         command.Text.Contains("--", StringComparison.Ordinal) || command.Text.Contains('#', StringComparison.Ordinal) ? " ↵ " : " ",
         command.Text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
 
-    private static string BuildRunbookJson(AdHocCommand command, int formatLevel)
+    private static string BuildRunbookJson(AdHocCommand command)
     {
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer))
@@ -234,7 +229,7 @@ public static class AdHocRunbookBuilder
                 : "empty");
             json.WriteStartArray("steps");
             foreach (var stepCommand in command.GetAllCommands())
-                WriteStep(json, stepCommand, formatLevel);
+                WriteStep(json, stepCommand);
             json.WriteEndArray();
             json.WriteEndObject();
         }
@@ -242,11 +237,11 @@ public static class AdHocRunbookBuilder
         return Encoding.UTF8.GetString(buffer.ToArray());
     }
 
-    private static void WriteStep(Utf8JsonWriter json, AdHocCommand command, int formatLevel)
+    private static void WriteStep(Utf8JsonWriter json, AdHocCommand command)
     {
         json.WriteStartObject();
         json.WriteString("name", FormatStepName(GetTitleText(command)) is { Length: > 0 } line ? line : "empty");
-        WriteCommand(json, command.Text, command, formatLevel);
+        WriteCommand(json, command.Text, command);
         WriteOptionalString(json, "terminal", command is { Block: not null, Database: null } ? "notebook" : null);
         WriteOptionalString(json, "database", command.Database);
         if (command.MaxRows is { } maxRows)
@@ -274,7 +269,7 @@ public static class AdHocRunbookBuilder
         else if (command.Rollback is { } rollback)
         {
             json.WriteStartObject("rollback");
-            WriteCommand(json, rollback, command, formatLevel);
+            WriteCommand(json, rollback, command);
             json.WriteEndObject();
         }
 
@@ -287,7 +282,7 @@ public static class AdHocRunbookBuilder
         json.WriteEndObject();
     }
 
-    private static void WriteCommand(Utf8JsonWriter json, string text, AdHocCommand source, int formatLevel)
+    private static void WriteCommand(Utf8JsonWriter json, string text, AdHocCommand source)
     {
         if (source.Database is not null)
         {
@@ -295,7 +290,7 @@ public static class AdHocRunbookBuilder
             return;
         }
 
-        var command = ToStepCommand(HideForeignTemplates(ToValidatedText(text)), source, formatLevel);
+        var command = ToStepCommand(HideForeignTemplates(ToValidatedText(text)), source);
         if (command.Shell)
         {
             json.WriteString("command", command.Argv[0]);

@@ -1,5 +1,4 @@
 using Cavra.Actors.Databases;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Runbooks.Targets;
@@ -82,7 +81,6 @@ public static class DatabaseFieldDefinitions
                 "owner_role", "The PostgreSQL role that owns new tables and other objects (default: the write user)", MaxRoleLength,
                 d => d.OwnerRole, (d, v) => d with { OwnerRole = v }) with
             {
-                MinFormatLevel = FormatFeature.SqlOwnerRoles,
                 IsAudited = true,
                 Recheck = MustMatch(planned => planned.OwnerRole, isUsed: planned => planned.CanWrite),
                 Validate = d => [d is { OwnerRole: not null, IsPostgres: false } ? "applies only to PostgreSQL" : null],

@@ -1,5 +1,4 @@
 using Cavra.Actors.Databases;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
@@ -26,10 +25,7 @@ internal static class DatabaseStepFields
         SqlField,
         new TextShape("The SQL to run in the step's database, instead of 'command'. Inputs become parameters.", MaxLength, Multiline: true),
         ReadSqlStep,
-        (_, _) => { })
-    {
-        MinFormatLevel = FormatFeature.Databases,
-    };
+        (_, _) => { });
 
     public static readonly StepField Database = StepField.CreateStringField(
         DatabaseField,
@@ -38,11 +34,10 @@ internal static class DatabaseStepFields
         (s, v) => s.Database = v) with
     {
         IsShared = true,
-        MinFormatLevel = FormatFeature.Databases,
         EffectDescription = "the database",
         GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Database?.Name),
         GetDigestValues = FormatForDigest,
-        Capability = PlannedDatabase.Capability,
+        IsInDigest = true,
     };
 
     public static readonly StepField MaxRows = new(
@@ -51,7 +46,6 @@ internal static class DatabaseStepFields
         (s, read) => s.MaxRows = read.GetInt32(MaxRowsField),
         (json, s) => json.WriteInteger(MaxRowsField, s.MaxRows))
     {
-        MinFormatLevel = FormatFeature.Databases,
         GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Database?.MaxRows?.ToString(CultureInfo.InvariantCulture)),
     };
 
@@ -68,10 +62,7 @@ internal static class DatabaseStepFields
         "The address and the credentials come from the inventory.");
 
     public static FieldShape RollbackSql =>
-        new(SqlField, new TextShape("The SQL that rolls back a database step. Use instead of 'command'.", MaxLength, Multiline: true))
-        {
-            MinFormatLevel = FormatFeature.Databases,
-        };
+        new(SqlField, new TextShape("The SQL that rolls back a database step. Use instead of 'command'.", MaxLength, Multiline: true));
 
     public static SubstituteField RollbackSubstitute =>
         new(SqlField, "command", ExclusiveFields: [], SharedFields: ["timeout", "conditions"], "The rollback uses the step's database.");

@@ -1,7 +1,6 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -33,7 +32,7 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
             database = database with { Secrets = step.SqlSecrets, HasRewrittenQuotes = step.HasRewrittenQuotes };
             database = database with { CanCommitBatches = CanCommitBatches(planned with { Database = database }) };
             problem ??= ValidateExport(planned, database) ?? SqlSecretReferences.FindProblem(planned, database) ?? ValidateStep(planned, database);
-            problem ??= ValidateMySql(planned, database) ?? ValidateLength(planned, database);
+            problem ??= ValidateMySql(planned, database);
             planned = planned with { Database = database, Credentials = ListCredentials(planned, database) };
         }
 
@@ -43,24 +42,24 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
     }
 
     /// <summary>A query that calls an unknown function stays a read, unless its author treats it as a change.</summary>
-    private bool NeedsWriter(PlannedStep planned, RunbookStep step, bool isPostgres)
+    private static bool NeedsWriter(PlannedStep planned, RunbookStep step, bool isPostgres)
     {
         if (planned is not { Undo: null, RollbackOf: null })
             return true;
         var statements = SqlScript.Parse(planned.Command, isPostgres, out _);
         if (step is { Rollback: null, Irreversible: false, Destructive: false })
         {
-            return SqlExplainScript.ExplainsChanges(planned.Command, isPostgres)
-                ? !request.Supports(FormatFeature.ExtendedSql)
-                : !statements.All(statement => SqlScript.LooksLikeQuery(statement, isPostgres));
+            return !SqlExplainScript.ExplainsChanges(planned.Command, isPostgres)
+                && !statements.All(statement => SqlScript.LooksLikeQuery(statement, isPostgres));
         }
 
         var rollback = planned.Rollback is { Automatic: false } written ? SqlScript.Parse(written.Command, isPostgres, out _) : [];
         return !statements.Concat(rollback).All(statement => ReadOnlySqlParser.IsReadOnly(statement.Text, SqlScript.GetDialect(isPostgres)));
     }
 
-    private bool CanCommitBatches(PlannedStep step) => step is { Database: { CanWrite: true, MaxRows: null } database, CapturesRows: false }
-        && request.Supports(FormatFeature.SqlBatches) && SqlBatches.MayCommit(step.Command, database.IsPostgres);
+    private static bool CanCommitBatches(PlannedStep step) =>
+        step is { Database: { CanWrite: true, MaxRows: null } database, CapturesRows: false }
+        && SqlBatches.MayCommit(step.Command, database.IsPostgres);
 
     private static string? ValidateExport(PlannedStep planned, PlannedDatabase database)
     {
@@ -71,14 +70,6 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
         return database.IsPostgres || SqlExport.Parse(statement)!.IsPlainCsv
             ? null
             : "On MySQL and MariaDB, an export takes only the options CSV or CSV HEADER.";
-    }
-
-    private string? ValidateLength(PlannedStep planned, PlannedDatabase database)
-    {
-        StepCommand[] commands = planned.Rollback is { Automatic: false } rollback ? [planned.Command, rollback.Command] : [planned.Command];
-        return request.Supports(FormatFeature.LongSqlScripts) || !commands.Any(command => SqlScript.IsLong(command.Argv[0], database.IsPostgres))
-            ? null
-            : "Until all servers and workers are upgraded, SQL can have at most 100 statements and 32 KiB, and no DELIMITER.";
     }
 
     private static string? ValidateStep(PlannedStep planned, PlannedDatabase database)
@@ -97,15 +88,11 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
         return problem;
     }
 
-    /// <summary>Refuses the forms that need upgraded workers, and escaped quotes that planning has not replaced.</summary>
-    private string? ValidateMySql(PlannedStep planned, PlannedDatabase database)
+    /// <summary>Refuses escaped quotes that planning has not replaced.</summary>
+    private static string? ValidateMySql(PlannedStep planned, PlannedDatabase database)
     {
         if (database.IsPostgres || planned.Undo is not null)
             return null;
-
-        var capturesRows = (planned with { Database = database }).CapturesRows;
-        if (capturesRows && !request.Supports(FormatFeature.MySqlScripts) && MySqlRowScript.IsExtended(planned.Command))
-            return "Until all servers and workers are upgraded, a MySQL preview or automatic rollback can contain only changes to rows.";
 
         StepCommand[] commands = planned.Rollback is { Automatic: false } rollback ? [planned.Command, rollback.Command] : [planned.Command];
         return commands.Select(command => SqlScript.FindUnclearEnd(command.Argv[0], isPostgres: false)).FirstOrDefault(found => found is not null);

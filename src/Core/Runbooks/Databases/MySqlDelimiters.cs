@@ -8,6 +8,7 @@ public sealed partial class MySqlDelimiters
 {
     private readonly HashSet<int> _ends = [];
     private string _delimiter = ";";
+    private bool _isUsed;
 
     public MySqlDelimiters(string sql)
     {
@@ -16,8 +17,6 @@ public sealed partial class MySqlDelimiters
 
     /// <summary>The script without those lines, and with a semicolon for each delimiter.</summary>
     public string Text { get; }
-
-    public bool IsUsed { get; private set; }
 
     /// <summary>Whether the script ends before it has gone back to the semicolon.</summary>
     public bool IsOpen => _delimiter != ";";
@@ -38,7 +37,7 @@ public sealed partial class MySqlDelimiters
     internal SqlTokenizeResult Tokenize()
     {
         var tokens = SqlTokenizer.Tokenize(Text, SqlDialect.MySql);
-        if (!IsUsed)
+        if (!_isUsed)
             return tokens;
 
         var items = tokens.Items.ToArray();
@@ -102,7 +101,7 @@ public sealed partial class MySqlDelimiters
                 length = command.Length;
                 text.AsSpan(position, length).Fill(' ');
                 _delimiter = command.Groups["text"].Value;
-                IsUsed = true;
+                _isUsed = true;
             }
             else if (rest.StartsWith(_delimiter))
             {

@@ -7,9 +7,6 @@ namespace Cavra.Actors.Runbooks.Databases;
 /// <summary>Recognizes the MySQL and MariaDB scripts that can be tried and rolled back, as far as their text tells (ADR 52).</summary>
 public static class MySqlRowScript
 {
-    /// <summary>The capability of a worker that previews and undoes such statements.</summary>
-    internal const string Capability = "mysql-rows";
-
     private const int MaxExcerptLength = 60;
 
     /// <summary>Returns the part for each statement, or null with a clause that names the first one that prevents a preview.</summary>
@@ -44,7 +41,7 @@ public static class MySqlRowScript
         return obstacle;
     }
 
-    /// <summary>Returns whether a worker of release 1.2.0 would reject a script that has a preview now.</summary>
+    /// <summary>Returns whether the script has more than plain changes to rows, such as settings or queries.</summary>
     internal static bool IsExtended(StepCommand command) => ListStatements(command)
         .Exists(text => !StartsLikeChange(text) || !SqlTokenizer.Tokenize(text, SqlDialect.MySql).IsStrict);
 

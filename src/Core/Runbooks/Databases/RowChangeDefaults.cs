@@ -1,5 +1,4 @@
 using Cavra.Actors.Databases;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
@@ -45,9 +44,7 @@ internal static class RowChangeDefaults
         if (!isExtended)
             return true;
         // A stored runbook that can run as written keeps its steps.
-        var runsAsWritten = !request.IsAdHoc && step.Rollback is null
-            && !request.IsRollbackMandatory;
-        return request.Supports(database.IsPostgres ? FormatFeature.ExtendedSql : FormatFeature.MySqlScripts) && !runsAsWritten;
+        return request.IsAdHoc || step.Rollback is not null || request.IsRollbackMandatory;
     }
 
     private static bool MayChangeDatabase(RunbookStep step) => step.Database is not null

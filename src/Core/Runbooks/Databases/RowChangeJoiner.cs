@@ -7,19 +7,14 @@ namespace Cavra.Actors.Runbooks.Databases;
 /// <summary>Joins the row changes at the start of a request into one transaction, so that one preview and one approval cover them.</summary>
 public static class RowChangeJoiner
 {
-    /// <param name="supportsMySqlScripts">Whether every worker takes long scripts, and previews MySQL changes with settings and queries.</param>
-    public static AdHocCommand Join(AdHocCommand command, IReadOnlyDictionary<string, InventoryDatabase> databases, bool supportsMySqlScripts = true)
+    public static AdHocCommand Join(AdHocCommand command, IReadOnlyDictionary<string, InventoryDatabase> databases)
     {
         if (command.Database is not { } name || databases.GetValueOrDefault(name) is not { AllowPreviews: true } database)
             return command;
-        while (!command.Then.IsDefaultOrEmpty && JoinTexts(command, command.Then[0], database) is { } text
-            && (supportsMySqlScripts || IsKnownToOlderWorkers(text, database.IsPostgres)))
+        while (!command.Then.IsDefaultOrEmpty && JoinTexts(command, command.Then[0], database) is { } text)
             command = command with { Text = text, Then = command.Then.RemoveAt(0) };
         return command;
     }
-
-    private static bool IsKnownToOlderWorkers(string text, bool isPostgres) =>
-        !SqlScript.IsLong(text, isPostgres) && (isPostgres || !MySqlRowScript.IsExtended(new() { Argv = [text] }));
 
     private static string? JoinTexts(AdHocCommand first, AdHocCommand second, InventoryDatabase database)
     {

@@ -9,7 +9,6 @@ namespace Cavra.Actors.Runbooks.Databases;
 internal sealed class RowPreviews : IPreviewRules
 {
     public PreviewTerms Terms { get; } = new(
-        "row-previews",
         "auto (old and new values of each row)",
         "this step runs the change and rolls it back; it locks rows briefly and fires triggers");
 

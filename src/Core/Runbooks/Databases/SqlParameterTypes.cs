@@ -8,12 +8,10 @@ namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>
 /// Carries an input's declared type to the worker as a comment after its placeholder, such as <c>$1/*:boolean*/</c>. The type is thus part of
-/// the approved command, and every release computes the same digest.
+/// the approved command and its digest.
 /// </summary>
 public static partial class SqlParameterTypes
 {
-    internal const string Capability = "sql-typed-inputs";
-
     private static readonly Dictionary<InputType, string> Markers = new()
     {
         [InputType.Integer] = "/*:integer*/",

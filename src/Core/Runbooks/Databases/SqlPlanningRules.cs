@@ -1,5 +1,4 @@
 using Cavra.Actors.Databases;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
@@ -9,14 +8,8 @@ namespace Cavra.Actors.Runbooks.Databases;
 /// <summary>The part of databases in the stages of planning.</summary>
 internal sealed class SqlPlanningRules : ITypedCommandRules, IStepDefaults, IChangePlanner
 {
-    public FormatLevelRequirement GetRequiredFormat(AdHocCommand command) => default;
-
-    public AdHocCommand Arrange(AdHocCommand request, CommandScope scope)
-    {
-        if (!request.ShouldShowDiff || !scope.Supports(FormatFeature.JoinedRowChanges))
-            return request;
-        return RowChangeJoiner.Join(request, scope.Inventory.Get<InventoryDatabase>(), scope.Supports(FormatFeature.MySqlScripts));
-    }
+    public AdHocCommand Arrange(AdHocCommand request, CommandScope scope) =>
+        request.ShouldShowDiff ? RowChangeJoiner.Join(request, scope.Inventory.Get<InventoryDatabase>()) : request;
 
     public Runbook AddDefaults(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)
     {

@@ -1,15 +1,11 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis.Sql;
-using Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>Recognizes the <c>SET</c> statements that a read can have. None affects privileges, the transaction, or how SQL is parsed.</summary>
 internal static class SqlReadSettings
 {
-    /// <summary>The capability of a worker that runs all of a step's reads in one session.</summary>
-    public const string Capability = "sql-read-sessions";
-
     private static readonly FrozenSet<string> PostgresSettings = SqlVocabulary.CreateSet(
         "search_path schema time timezone datestyle intervalstyle extra_float_digits bytea_output client_min_messages lc_monetary lc_numeric",
         "lc_time statement_timeout lock_timeout row_security work_mem jit random_page_cost seq_page_cost effective_cache_size",
@@ -30,11 +26,6 @@ internal static class SqlReadSettings
         var text = statement[tokens.Ranges[start].Start..];
         return (isPostgres ? ToPostgresQuery(assignment, text) : ToMySqlQuery(assignment, text)) ?? statement;
     }
-
-    /// <summary>Returns whether a statement can depend on the session state that an earlier one left.</summary>
-    public static bool SharesSession(ImmutableArray<SqlStatement> statements, bool isPostgres) => statements
-        .SelectMany(statement => SqlTokenizer.Tokenize(statement.Text, SqlScript.GetDialect(isPostgres)).Items)
-        .Any(token => token.Matches("set") || (statements.Length > 1 && token.Text is "use" or ":=" or "set_config" or "found_rows"));
 
     private static string? ToPostgresQuery(List<SqlToken> tokens, string text)
     {

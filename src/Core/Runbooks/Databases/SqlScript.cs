@@ -16,12 +16,6 @@ public static class SqlScript
 
     public const string PrecheckStepId = "sql_check";
 
-    /// <summary>The capability of a worker that runs that check, explains changes, and previews changes with settings and queries.</summary>
-    internal const string Capability = "sql-checks";
-
-    /// <summary>The limit of release 1.2.0.</summary>
-    private const int MaxStatementsOfShortScript = 100;
-
     /// <summary>Returns whether the command is one of Cavra's own checks, which log in as both users and read no rows.</summary>
     public static bool IsCheck(StepCommand command) => command.Argv is [PlannedDatabase.CheckCommand or PrecheckCommand];
 
@@ -75,12 +69,6 @@ public static class SqlScript
             : null;
 
     internal static SqlDialect GetDialect(bool isPostgres) => isPostgres ? SqlDialect.Postgres : SqlDialect.MySql;
-
-    /// <summary>Returns whether the SQL needs <see cref="Operations.FormatFeature.LongSqlScripts"/>.</summary>
-    internal static bool IsLong(string sql, bool isPostgres) => sql.Length > AdHocCommand.MaxTextLength
-        || (!isPostgres && new MySqlDelimiters(sql).IsUsed)
-        || (sql.AsSpan().Count(';') >= MaxStatementsOfShortScript
-            && SqlTransactionBlock.Unwrap(Split(new() { Argv = [sql] }, isPostgres, out _), isPostgres).Count > MaxStatementsOfShortScript);
 
     private static string AddSemicolon(string text) =>
         text.Contains("--", StringComparison.Ordinal) || text.Contains('#', StringComparison.Ordinal) ? text + "\n;" : text + ";";

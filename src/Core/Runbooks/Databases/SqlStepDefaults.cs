@@ -1,6 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Model;
@@ -30,7 +29,7 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
         step = step with { Command = step.Command with { Argv = [SqlClientCommands.Translate(sql, database.IsPostgres) ?? sql] } };
         if (inputs.Values.Any(SecretPlaceholder.IsInText))
             step = MarkSecretInputs(step);
-        if (!database.IsPostgres && request.Supports(FormatFeature.MySqlScripts))
+        if (!database.IsPostgres)
             step = RewriteQuotes(step);
 
         return IsUndeclaredAction(step, database) ? step with { Irreversible = true } : step;

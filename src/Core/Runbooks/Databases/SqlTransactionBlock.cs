@@ -20,14 +20,6 @@ internal static class SqlTransactionBlock
         return isBlock ? inner : statements;
     }
 
-    /// <summary>Returns whether the SQL is a block in a form that needs <see cref="SqlScript.Capability"/>.</summary>
-    public static bool IsExtended(string sql, bool isPostgres)
-    {
-        var statements = SqlScript.SplitText(sql, isPostgres).Select(text => SqlStatementAnalyzer.ListWords(text, isPostgres)).ToList();
-        return statements.Exists(SqlScript.ControlsTransaction)
-            && statements is not [["begin"] or ["begin" or "start", "transaction"], .., ["commit" or "end"]];
-    }
-
     private static string[] ListKeywords(SqlStatement statement, bool isPostgres) =>
         [.. SqlStatementAnalyzer.ListWords(statement.Text, isPostgres).Where((word, index) => index != 1 || word is not ("work" or "transaction"))];
 }

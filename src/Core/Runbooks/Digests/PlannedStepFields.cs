@@ -1,22 +1,16 @@
-using Cavra.Actors.Databases;
 using Cavra.Actors.Digests;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Databases;
-using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Runbooks.Digests;
 
@@ -24,44 +18,9 @@ namespace Cavra.Actors.Runbooks.Digests;
 public static class PlannedStepFields
 {
     private static readonly ImmutableArray<StepField> DisplayFields = [.. StepFieldDefinitions.All.Where(f => f.GetDisplayValues is not null)];
-    private static readonly ImmutableArray<StepField> WorkerFields = [.. StepFieldDefinitions.All.Where(f => f.Capability is not null)];
+    private static readonly ImmutableArray<StepField> WorkerFields = [.. StepFieldDefinitions.All.Where(f => f.IsInDigest)];
     private static readonly ImmutableArray<StepField> CopiedFields = [.. StepFieldDefinitions.All.Where(f => f.ApplyToPlan is not null)];
     private static readonly NamedValue NotChecked = new("inspection", "not checked, because policy does not allow that before the approval");
-
-    /// <summary>The field capabilities that every worker of this release supports.</summary>
-    public static ImmutableArray<string> Capabilities { get; } =
-    [
-        PlannedGuard.ExtendedCapability,
-        .. WorkerFields.Select(f => f.Capability!).Distinct(), KeptFile.PatternCapability, CredentialUse.PathCapability, FileCopy.Capability,
-        PlannedProbe.Capability,
-        PlannedHostChange.TreeCapability,
-        PlannedHostChange.ContainerCapability,
-        PlannedHostChange.TrailingReadCapability,
-        HostChangeItems.FormatProgramCapability(FormatFeature.GitCheckouts),
-        HostChangeItems.FormatProgramCapability(FormatFeature.GitResetsAndSubmodules),
-        HostHealth.Capability,
-        PlannedInspection.Capability,
-        NamedScript.Capability,
-        PlannedDatabase.RowTotalCapability,
-        StepEstimate.Capability,
-        PlannedKubeCluster.TypedCapability,
-        PlannedLine.Capability,
-        PlannedPrivacy.Capability,
-        .. TargetKinds.ListAll<IPreviewRules>().Select(rules => rules.Terms.Capability),
-        .. TargetKinds.All.Select(kind => kind.Name).Where(name => !TargetKindNames.HasOwnField(name)).Select(PlannedTarget.GetCapability),
-        PlannedUndo.JobCapability,
-    ];
-
-    /// <summary>Returns the worker capabilities that the step's fields require.</summary>
-    public static IEnumerable<string> GetRequiredCapabilities(RunbookStep step) =>
-        WorkerFields.Where(f => !f.GetValues(step).IsEmpty).Select(f => f.Capability!)
-        .Concat(step.Copy is null ? [] : [FileCopy.Capability])
-        .Concat(step.Credentials.Any(c => c.PathEnv is not null) ? [CredentialUse.PathCapability] : [])
-        .Concat(step.Preview is { IsAuto: true } ? [TargetKinds.Get<IPreviewRules>(step).Terms.Capability] : [])
-            .Concat(HostChangeSteps.IsAutomatic(step) || step.Undo is not null ? [PlannedHostChange.Capability] : [])
-        .Concat(step is { Undo.IsExtended: true } or { RollbackOf: not null } ? [PlannedUndo.JobCapability] : [])
-        // An artifact name that contains an input counts as an extended pattern, because the input's value is not known yet.
-        .Concat(step.Keep.Any(KeptFile.RequiresPatternCapability) ? [KeptFile.PatternCapability] : []);
 
     /// <summary>
     /// Returns the fields to display for a step in addition to its command and the resources that it accesses. Returns a default array if
@@ -124,7 +83,7 @@ public static class PlannedStepFields
         select $"{field.Name}: {problem}";
 
     /// <summary>
-    /// Adds the worker fields to the digest. Writes nothing for a step that has none, so its digest matches the one from earlier releases.
+    /// Adds the worker fields to the digest. Writes nothing for a step that has none, so that stored digests stay valid.
     /// </summary>
     internal static void WriteToDigest(DigestWriter digest, PlannedStep step)
     {

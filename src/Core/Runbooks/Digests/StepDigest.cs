@@ -72,7 +72,7 @@ public static class StepDigest
         digest.WriteNumber(step.Number).WriteString(step.Template?.Name ?? step.Name).WriteNumber((int)step.Phase).WriteNumber((int)step.BlastRadius)
             .WriteString(step.WorkingDirectory);
         digest.WriteList(step.Credentials, c => digest.WriteString(c.Id).WriteString(c.Env).WriteNumber(c.TtlSeconds));
-        // Write nothing for a step without path variables, so its digest matches the one from earlier releases.
+        // Write nothing for a step without path variables, so that stored digests stay valid.
         if (step.Credentials.Any(c => c.PathEnv is not null))
             digest.WriteString("credential-paths").WriteList(step.Credentials, c => digest.WriteString(c.PathEnv));
         if (step.Credentials.Any(c => c.SealedValue is not null))
@@ -82,7 +82,7 @@ public static class StepDigest
         WriteConnector(digest, step);
         if (step.Database is { } database)
             WriteHost(digest, database.Jump);
-        // Write nothing for a step without files, so its digest matches the one from earlier releases.
+        // Write nothing for a step without files, so that stored digests stay valid.
         if (!step.Files.IsDefaultOrEmpty)
             digest.WriteString("files")
                 .WriteList(step.Files, file => digest.WriteString(file.Input).WriteString(file.Name).WriteNumber(file.Size).WriteString(file.Sha256));
@@ -94,8 +94,7 @@ public static class StepDigest
     }
 
     /// <summary>
-    /// Writes the connector, rollout and hosts. Writes nothing for a step without a connector, so its digest matches the one from releases
-    /// that predate connectors.
+    /// Writes the connector, rollout and hosts. Writes nothing for a step without a connector, so that stored digests stay valid.
     /// </summary>
     private static void WriteConnector(DigestWriter digest, PlannedStep step)
     {
@@ -104,7 +103,7 @@ public static class StepDigest
         digest.WriteString(step.Connector).WriteStrings(step.Services.IsDefault ? [] : step.Services);
         digest.WriteNumber(step.Rollout?.AtOnce).WriteNumber(step.Rollout?.StopAfter).WriteNumber(step.Rollout?.Canary);
         digest.WriteList(step.AllHosts, host => WriteHost(digest, host));
-        // Write nothing for a step that does not switch user, so its digest matches the one from earlier releases.
+        // Write nothing for a step that does not switch user, so that stored digests stay valid.
         if (StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Become ?? step.Rollback?.Become) is not null)
             digest.WriteString("become").WriteString(step.Become).WriteString(step.Rollback?.Become)
                 .WriteList(step.AllHosts, host => digest.WriteNumber((int)host.BecomeMethod).WriteString(host.BecomeCredential));
@@ -117,7 +116,7 @@ public static class StepDigest
             return;
         digest.WriteString(host.Name).WriteString(host.Address).WriteNumber(host.Port).WriteString(host.User).WriteString(host.KeyCredential)
             .WriteStrings(host.HostKeys);
-        // Write nothing for a host that uses a stored key, so the digest matches the one from earlier releases.
+        // Write nothing for a host that uses a stored key, so that stored digests stay valid.
         if (host.Certificate)
             digest.WriteString("certificate").WriteString(host.LoginFrom);
         foreach (var option in HostFieldDefinitions.SshOptions)
@@ -143,7 +142,7 @@ public static class StepDigest
     {
         WriteCommand(digest, rollback.Command, rollback.TimeoutSeconds);
         digest.WriteStrings(rollback.Conditions);
-        // Write nothing for a rollback command, so its digest matches the one from earlier releases.
+        // Write nothing for a rollback command, so that stored digests stay valid.
         if (rollback.Automatic)
             digest.WriteString("automatic");
     }

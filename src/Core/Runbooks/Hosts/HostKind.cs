@@ -35,7 +35,6 @@ internal sealed class HostKind : ITargetKind
         Users = step.AllHosts.Select(host => host.User),
         Destinations = step.AllHosts.Select(ToDestination),
         SshHosts = step.AllHosts,
-        Capabilities = step.HostChange is null ? [] : [PlannedHostChange.Capability],
     };
 
     /// <summary>The input names the hosts by their locks.</summary>

@@ -13,7 +13,7 @@ namespace Cavra.Actors.Runbooks.Hosts;
 internal sealed class HostPreviews : IPreviewRules
 {
     public PreviewTerms Terms { get; } = new(
-        PlannedHostChange.Capability, "auto (difference for each file)", "this step only reads the files, and the worker calculates the change");
+        "auto (difference for each file)", "this step only reads the files, and the worker calculates the change");
 
     /// <summary>Returns whether the preview lists what the command matches. Such a list can change by itself, so it is approved again.</summary>
     public static bool ListsMatches(PlannedStep step) => step.HostChange?.Probe is not null;

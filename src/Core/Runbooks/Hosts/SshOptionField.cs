@@ -34,9 +34,6 @@ public sealed record SshOptionField : TargetField<InventoryHost>
     /// <summary>The text that precedes the value in a digest, such as <c>key-exchange</c>.</summary>
     public string DigestTag => Name.Replace('_', '-');
 
-    /// <summary>The capability of a worker that applies the option, such as <c>ssh-key-exchange</c>.</summary>
-    public string Capability => "ssh-" + DigestTag;
-
     /// <summary>Returns the value as <c>ssh_config</c> spells it, or null if it is not set.</summary>
     public static string? FormatValue(object? value) => value switch
     {

@@ -1,8 +1,5 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Operations;
-using Cavra.Actors.Runbooks.Model;
-using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Inputs;
 
@@ -14,12 +11,6 @@ internal static partial class HereDocumentTemplates
 {
     // Limits the work, because the script is parsed again for each document.
     private const int MaxRewrittenDocuments = 20;
-
-    /// <summary>Returns the format level for such templates, which earlier releases reject.</summary>
-    public static FormatLevelRequirement GetRequiredFormat(Runbook runbook) => runbook.EnumerateAllSteps().Select(s => s.Step)
-        .FirstOrDefault(s => new[] { s.Command, s.Rollback?.Command, s.Preview?.Command }.Any(HasTemplates)) is { } step
-            ? new(FormatFeature.HereDocumentValues, $"The value in the here-document of step '{step.Name}'")
-            : default;
 
     /// <summary>
     /// Removes the quotes from the delimiter of each here-document that contains a template, because the shell expands nothing in a quoted
@@ -54,8 +45,6 @@ internal static partial class HereDocumentTemplates
         var isBash = ShellScriptParser.SupportsBashSyntax(ShebangInterpreter.FromScript(script)?.Program);
         return ShellScriptParser.GetQuotingContexts(script, positions, isBash).Values.Count(c => c == ShellQuotingContext.HereDocument);
     }
-
-    private static bool HasTemplates(StepCommand? command) => command is { Shell: true } && CountTemplates(command.Argv[0]) > 0;
 
     private static BoundedRegex QuotedDocumentRegex => field ??= new(
         @"(?<!<)<<-?[ \t]*(?<word>'(?<end>\w+)'|""(?<end>\w+)""|\\(?<end>\w+))(?=[\s|;&<>)])[^\n]*\n(?<body>(?s:.*?))^\t*\k<end>$",

@@ -1,5 +1,4 @@
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.Targets;
@@ -36,7 +35,7 @@ internal sealed class ClusterKind : ITargetKind
         if (cluster.Credential is { } id)
             planned = planned with { Credentials = planned.Credentials.Add(new(id, null, (int)StepCredential.MaxTtl.TotalSeconds)) };
         planned = planned with { Cluster = cluster };
-        if (step.TypedOptions is null || !context.Request.Supports(FormatFeature.TypedKubernetesOptions))
+        if (step.TypedOptions is null)
             return planned;
         planned = MarkTyped(planned, context.Request);
         if (planned is { Copy.IsOutput: true, Cluster.ReadsSecrets: false })
@@ -52,7 +51,7 @@ internal sealed class ClusterKind : ITargetKind
             Locks = step is { EnforceReadOnly: true } or { Copy.Upload: null } ? [] : TargetLockNames.ForCluster(cluster),
             Logins = StepFieldSchemas.ToArrayOrEmpty(cluster.Credential),
             Destinations = [new(cluster.ToStepTarget().DisplayName, cluster.NetworkSegment, IsIdentified: true)],
-            Capabilities = ListCapabilities(step, cluster),
+            Capabilities = cluster.Credential is null ? [KubernetesCluster.GetWorkerAccountCapability(cluster.Name)] : [],
         };
     }
 
@@ -89,14 +88,6 @@ internal sealed class ClusterKind : ITargetKind
 
     private static string FormatSubject(PlannedKubeCluster cluster) => $"the Kubernetes cluster {cluster.Name}";
 
-    private static IEnumerable<string> ListCapabilities(PlannedStep step, PlannedKubeCluster cluster)
-    {
-        if (cluster.Credential is null)
-            yield return KubernetesCluster.GetWorkerAccountCapability(cluster.Name);
-        if (step.Undo is { DeletesKept.IsDefault: false } || KubeStepFields.ListTypedValues(cluster).Any())
-            yield return PlannedKubeCluster.TypedCapability;
-    }
-
     private static PlannedStep MarkTyped(PlannedStep step, PlanningRequest request)
     {
         var isPlain = step is { IsDryRun: false, Rollback: null, Terminal: null };
@@ -105,7 +96,7 @@ internal sealed class ClusterKind : ITargetKind
         {
             IsTyped = true,
             ReadsPod = mayAsk && step.Copy is null && request.IsGrantablePodRead(step),
-            ReadsSecrets = mayAsk && request.Supports(FormatFeature.SecretReads) && !request.IsEmergency && IsSecretRead(step, request),
+            ReadsSecrets = mayAsk && !request.IsEmergency && IsSecretRead(step, request),
             DeletesReplica = isPlain && request.CanDeleteReplicaAlone && KubeCommandText.FindDeletedPod(step.Command) is not null,
             DeletesPods = isPlain && request.CanDeleteEndedPodsAlone && KubeEditFinder.DeletesOnlyPods(step.Command),
         };

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Runbooks.Kubernetes;
 internal sealed class ClusterPreviews : IPreviewRules
 {
     public PreviewTerms Terms { get; } = new(
-        "enforced-previews", "auto (server-side dry run)", "this step is a server-side dry run and cannot change anything");
+        "auto (server-side dry run)", "this step is a server-side dry run and cannot change anything");
 
     public string? FindProblem(RunbookStep step)
     {

@@ -1,5 +1,4 @@
 using Cavra.Actors.Kubernetes;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -22,11 +21,10 @@ internal static class KubeStepFields
         s => s.Cluster, (s, v) => s.Cluster = v) with
     {
         IsShared = true,
-        MinFormatLevel = FormatFeature.KubernetesClusters,
         EffectDescription = "the Kubernetes cluster",
         GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Cluster?.Name),
         GetDigestValues = FormatForDigest,
-        Capability = PlannedKubeCluster.Capability,
+        IsInDigest = true,
     };
 
     public static readonly StepField Namespace = StepField.CreateStringField(
@@ -34,7 +32,6 @@ internal static class KubeStepFields
         s => s.Namespace, (s, v) => s.Namespace = v) with
     {
         IsShared = true,
-        MinFormatLevel = FormatFeature.KubernetesClusters,
         EffectDescription = "the Kubernetes namespace",
         GetDisplayValues = s => s.Cluster?.WriteNamespaces ?? [],
     };
@@ -76,8 +73,7 @@ internal static class KubeStepFields
         .. ListTypedValues(cluster),
     ];
 
-    /// <summary>Lists the parts of a digest that need <see cref="PlannedKubeCluster.TypedCapability"/>.</summary>
-    public static IEnumerable<string> ListTypedValues(PlannedKubeCluster cluster)
+    private static IEnumerable<string> ListTypedValues(PlannedKubeCluster cluster)
     {
         if (cluster.Files is { } files)
             yield return $"local files: {files.Sha256}";

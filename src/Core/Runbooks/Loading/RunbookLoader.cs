@@ -1,14 +1,9 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.OnCall;
-using Cavra.Actors.Operations;
-using Cavra.Actors.Runbooks.Hosts;
-using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
-using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Runbooks.Loading;
@@ -86,7 +81,7 @@ public static class RunbookLoader
     {
         var problems = new RunbookProblemCollector();
         var tree = ParseTree(text, format, problems, defaultId, maxBytes);
-        if (ParseAndValidate(tree, RunbookSchemaDefinition.Runbook, problems) is not var (runbook, rules, _))
+        if (ParseAndValidate(tree, RunbookSchemaDefinition.Runbook, problems) is not var (runbook, rules))
             return new RunbookLoadResult(null, problems.ToSortedList());
         var composer = UsesOtherRunbooks(runbook)
             ? new RunbookComposer(runbook, usableRunbooks ?? EmptyRunbookResolver.Instance, rules.AddError)
@@ -137,17 +132,7 @@ public static class RunbookLoader
         var problems = new RunbookProblemCollector();
         var tree = ReadTree(canonicalJson, RunbookFormat.Json, problems, maxBytes);
         var parsed = ParseAndValidate(tree, StoredRunbookSchemaDefinition.Runbook, problems);
-        if (problems.HasProblems)
-            return new RunbookLoadResult(null, problems.ToSortedList());
-        var (runbook, _, fieldFormat) = parsed!.Value;
-        var connectorFormats = runbook.EnumerateAllSteps()
-            .Select(s => StepConnectorRegistry.FindByName(s.Step.Connector)?.GetRequiredFormat(s.Step) ?? default);
-        var formats = connectorFormats.Prepend(fieldFormat)
-            .Append(StepFolder.GetRequiredFormat(runbook))
-            .Append(HostChangeSteps.GetRequiredFormat(runbook))
-            .Append(RunbookValidator.GetRequiredFormatForValues(runbook))
-            .Append(HereDocumentTemplates.GetRequiredFormat(runbook));
-        return new RunbookLoadResult(runbook, []) { RequiredFormat = formats.MaxBy(format => format.Level) };
+        return problems.HasProblems ? new RunbookLoadResult(null, problems.ToSortedList()) : new RunbookLoadResult(parsed!.Value.Runbook, []);
     }
 
     /// <summary>Reads a stored version's source with its <c>use</c> steps in place. Returns null if it can no longer be parsed.</summary>
@@ -171,7 +156,7 @@ public static class RunbookLoader
     {
         var problems = new RunbookProblemCollector();
         if (ParseAndValidate(ParseTree(text, format, problems, RunbookIds.Unnamed), RunbookSchemaDefinition.Runbook, problems)
-            is var (runbook, rules, _) && !problems.HasProblems && !UsesOtherRunbooks(runbook))
+            is var (runbook, rules) && !problems.HasProblems && !UsesOtherRunbooks(runbook))
             ReloadFromCanonicalJson(runbook, null, rules, problems);
         return problems.ToSortedList();
     }
@@ -241,13 +226,11 @@ public static class RunbookLoader
     /// Validates a parsed document. Returns the runbook, which may be incomplete, and the validator that maps paths to source
     /// positions. Returns null if the root is not a mapping.
     /// </summary>
-    private static (Runbook Runbook, RunbookValidator Rules, FormatLevelRequirement Newest)? ParseAndValidate(
-        RawNode? root, ObjectShape shape, RunbookProblemCollector problems)
+    private static (Runbook Runbook, RunbookValidator Rules)? ParseAndValidate(RawNode? root, ObjectShape shape, RunbookProblemCollector problems)
     {
         if (root is null)
             return null;
-        var shapeChecker = new ShapeValidator(problems);
-        shapeChecker.ValidateNode(root, shape, "");
+        new ShapeValidator(problems).ValidateNode(root, shape, "");
         if (root is not RawMap map)
             return null;
         if (map["runbook_id"] is null && !problems.HasProblemAt("runbook_id"))
@@ -262,17 +245,8 @@ public static class RunbookLoader
         // load.
         if (!rules.IsStored)
             rules.ReportImpossibleConditions(runbook);
-        return (runbook, rules, FindOnCallQuorumStepPath(runbook) is { } stepPath && shapeChecker.RequiredFormat.Level < FormatFeature.OnCallQuorums
-            ? new(FormatFeature.OnCallQuorums, stepPath + ".approval.quorum") : shapeChecker.RequiredFormat);
+        return (runbook, rules);
     }
-
-    /// <summary>
-    /// Returns the path of the first step whose quorum refers to an on-call schedule, or null. Servers from earlier releases cannot parse
-    /// such a quorum.
-    /// </summary>
-    private static string? FindOnCallQuorumStepPath(Runbook runbook) =>
-        runbook.EnumerateAllSteps().Zip(GetStepPaths(runbook), (step, location) => (step.Step.Quorum, location.Path))
-            .FirstOrDefault(s => s.Quorum?.Contains(OnCallRole.Keyword + "(", StringComparison.Ordinal) == true).Path;
 
     private static bool UsesOtherRunbooks(Runbook runbook) => runbook.EnumerateAllSteps().Any(s => s.Step.Use is not null);
 

@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -58,10 +57,7 @@ internal static class RunbookSchemaDefinition
         {
             AllowsMissingValue = true,
         }
-    )
-    {
-        MinFormatLevel = FormatFeature.ImportOpenPoints,
-    };
+    );
 
     private static readonly ValueShape Outputs = new DictionaryShape(
         "The outputs returned to a runbook that includes this one. Each entry maps a name to a step output template.",
@@ -146,7 +142,7 @@ internal static class RunbookSchemaDefinition
         new FieldShape("tags", new ListShape(
             "Tags that group the runbook in the catalog, such as database or tls.",
             new TextShape("A tag.", 64, "^[a-z0-9][a-z0-9._/-]*$", "a tag of lowercase letters, digits, dots, dashes, underscores and slashes"),
-            0, 20, Unique: true)) { MinFormatLevel = FormatFeature.RunbookTags },
+            0, 20, Unique: true)),
         new FieldShape(
             "match",
             new ObjectShape(
@@ -160,10 +156,7 @@ internal static class RunbookSchemaDefinition
             new ListShape("The environments that the runbook can run in. Default: all.",
                 new ChoiceShape(EnvironmentDescription, "dev", "staging", "prod"), 1, 3, Unique: true)
         ),
-        new FieldShape("profile", new ChoiceShape("Runs in prod always use this profile.", "prod-critical"))
-        {
-            MinFormatLevel = FormatFeature.RunbookProfiles,
-        },
+        new FieldShape("profile", new ChoiceShape("Runs in prod always use this profile.", "prod-critical")),
         new FieldShape("inputs", new ListShape("The inputs that the operator provides when starting a run.", Input, 0, MaxInputs)),
         ValuesField,
         new FieldShape("worker_requirements", new ObjectShape("The requirements that a worker must meet.",

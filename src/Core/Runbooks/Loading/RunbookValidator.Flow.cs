@@ -1,45 +1,14 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
-using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.StepData;
 
 namespace Cavra.Actors.Runbooks.Loading;
 
 /// <summary>Validates loops, cleanups and the types of outputs.</summary>
 internal sealed partial class RunbookValidator
 {
-    private const int MaxReleasedRetries = 10;
-
-    /// <summary>Returns the format that a runbook needs for the values that it passes between steps.</summary>
-    public static FormatLevelRequirement GetRequiredFormatForValues(Runbook runbook)
-    {
-        var steps = runbook.EnumerateAllSteps().Select(entry => entry.Step).ToList();
-        if (steps.Exists(step => step.FailsRunAtEnd))
-            return new(FormatFeature.FailuresAtEnd, FailureField.ContinueThenFail);
-        if (steps.Exists(step => StepDirectory.ListNames(step).Any()))
-            return new(FormatFeature.FilledDirectories, "values in cwd");
-        if (steps.Exists(step => !step.ForEach.IsEmpty && step.When is { } when && StepCondition.Parse(when, out _, out _) is { UsesItem: true }))
-            return new(FormatFeature.LoopItems, "conditions on items");
-        if (steps.Exists(step => step.MaxRetries > MaxReleasedRetries))
-            return new(FormatFeature.LongPolling, $"more than {MaxReleasedRetries} retries");
-        var hostOutputs = steps.Where(HostKind.IsOnHosts)
-            .SelectMany(step => step.Outputs.Select(output => $"steps.{step.StepId}.{output.Name}")).ToHashSet(StringComparer.Ordinal);
-        return steps.Exists(IsNew) ? new(FormatFeature.StepFlow, "lists, timestamps and the outputs of hosts as ordinary values") : default;
-
-        bool IsNew(RunbookStep step)
-        {
-            var names = InputTemplateParser.GetReferencedNames(StepTemplateRewriter.GetTemplatedStrings(step)).ToList();
-            return step.Outputs.Any(output => output.IsList)
-                || names.Contains(StepOutputSubstitution.Timestamp)
-                || (!HostKind.IsOnHosts(step) && hostOutputs.Overlaps(names))
-                || (step.When is { } when && hostOutputs.Overlaps(StepCondition.Parse(when, out _, out _)?.ReferencedNames ?? []));
-        }
-    }
-
     /// <summary>Makes <c>{{item}}</c> known for this step only.</summary>
     private void ValidateLoop(string path, RunbookStep step, StepConnector? connector)
     {

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Runbooks.Loading;
 
 /// <summary>
 /// Adds the fields that an author can omit: the ID and its prefix, the title, step names and <c>shell</c>. It runs before validation, so a
-/// short runbook has the same canonical JSON as its long form, and earlier releases can read it. Malformed values are left for validation.
+/// short runbook has the same canonical JSON as its long form. Malformed values are left for validation.
 /// </summary>
 internal static class ShortFormExpander
 {

@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Schema;
 
@@ -52,10 +51,7 @@ internal static class StoredRunbookSchemaDefinition
         .. RunbookSchemaDefinition.Runbook.Fields.Where(f => f != RunbookSchemaDefinition.ValuesField && f.Name is not ("credentials" or "network"))
             .Select(RequireName).Select(f =>
                 f.Shape is ListShape list && list.Item == RunbookSchemaDefinition.Step ? f with { Shape = list with { Item = Step } } : f),
-        new FieldShape(EnvironmentValue.StoredField, new ListShape("Values by environment.", Value, 0, MaxArguments))
-        {
-            MinFormatLevel = FormatFeature.EnvironmentValues,
-        },
+        new FieldShape(EnvironmentValue.StoredField, new ListShape("Values by environment.", Value, 0, MaxArguments)),
         new FieldShape("arguments", new ListShape("The inputs of included runbooks.", Argument, 0, MaxArguments)),
         new FieldShape("uses", new ListShape("The included runbooks.", Use, 0, MaxUses)),
     ]);

@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -20,11 +19,10 @@ internal static class GuardField
 
     public static StepField Definition { get; } = new(Name, Shape, (step, reader) => step.Guard = Read(reader), Write)
     {
-        MinFormatLevel = FormatFeature.LockoutGuards,
         GetValues = step => [.. FormatForDigest(step.Guard)],
         GetDisplayValues = step => step.Guard is { } guard ? [.. Describe(step, guard)] : [],
         GetDigestValues = step => [.. FormatForDigest(step.Guard)],
-        Capability = PlannedGuard.Capability,
+        IsInDigest = true,
     };
 
     /// <summary>Returns why the step cannot have the guard that it asks for, or null.</summary>
@@ -36,15 +34,6 @@ internal static class GuardField
         { Rollback.Conditions: ["manual"] } => "A guard runs the rollback unasked, so its conditions must include 'failure'.",
         _ => null,
     };
-
-    public static IEnumerable<string> ListCapabilities(PlannedStep step)
-    {
-        if (step.Guard is not { } guard)
-            yield break;
-        yield return PlannedGuard.Capability;
-        if (step.Undo is not null || guard.IsOptional || guard.Unit is not null || step.HostChange?.Items.Any(AccessFiles.IsSocket) == true)
-            yield return PlannedGuard.ExtendedCapability;
-    }
 
     private static PlannedGuard? Read(RawMapReader step)
     {

@@ -12,9 +12,6 @@ internal sealed class ShapeValidator(RunbookProblemCollector problems)
     // Cache compiled patterns here, because the runtime's regex cache holds only 15 and the schema has more.
     private static readonly ConcurrentDictionary<string, Regex> RegexCache = new(StringComparer.Ordinal);
 
-    /// <summary>The field with the highest required format level seen so far.</summary>
-    public FormatLevelRequirement RequiredFormat { get; private set; }
-
     public void ValidateNode(RawNode node, ValueShape shape, string path)
     {
         switch (shape)
@@ -33,9 +30,6 @@ internal sealed class ShapeValidator(RunbookProblemCollector problems)
                 break;
             default:
                 ValidateScalar(node, shape, path);
-                if (node is RawScalar scalar && (shape as TextShape)?.GetFormatLevel?.Invoke(scalar.Text) is { } level
-                    && level > RequiredFormat.Level)
-                    RequiredFormat = new(level, path);
                 break;
         }
     }
@@ -58,8 +52,6 @@ internal sealed class ShapeValidator(RunbookProblemCollector problems)
                 problems.Add(field.Mark, JoinPath(path, field.Name), message);
             else
                 ValidateNode(field.Value, fieldShape.Shape, JoinPath(path, field.Name));
-            if (fieldShape?.MinFormatLevel > RequiredFormat.Level)
-                RequiredFormat = new(fieldShape.MinFormatLevel, JoinPath(path, field.Name));
         }
 
         foreach (var field in shape.Fields)

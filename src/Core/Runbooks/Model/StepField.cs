@@ -23,9 +23,6 @@ internal sealed record StepField(string Name, ValueShape Shape, Action<RunbookSt
     /// <summary>Whether the field appears only in canonical JSON and cannot be set by authors.</summary>
     public bool IsStoredOnly { get; init; }
 
-    /// <summary>The <c>FormatLevel</c> that a server must support to read this field in a stored runbook.</summary>
-    public int MinFormatLevel { get; init; }
-
     /// <summary>A user-facing description of what the field controls, such as "the hosts". Null if the field cannot contain inputs.</summary>
     public string? EffectDescription { get; init; }
 
@@ -52,11 +49,8 @@ internal sealed record StepField(string Name, ValueShape Shape, Action<RunbookSt
     /// </summary>
     public Func<PlannedStep, ImmutableArray<string>>? GetDigestValues { get; init; }
 
-    /// <summary>
-    /// The worker capability that this field requires. Workers without it never receive a step that sets the field, and the field is
-    /// included in the step digest. Null if workers can ignore the field.
-    /// </summary>
-    public string? Capability { get; init; }
+    /// <summary>Whether the step digest includes the field, as it must for every field that a worker acts on.</summary>
+    public bool IsInDigest { get; init; }
 
     /// <summary>Returns a copy of this definition whose values are copied to planned steps after input substitution.</summary>
     /// <param name="applyToPlan">Applies the values to a planned step.</param>
@@ -65,7 +59,7 @@ internal sealed record StepField(string Name, ValueShape Shape, Action<RunbookSt
         Func<PlannedStep, ImmutableArray<string>, PlannedStep> applyToPlan, Func<PlannedStep, ImmutableArray<string>> getDisplayValues) =>
         this with { ApplyToPlan = applyToPlan, GetDisplayValues = getDisplayValues };
 
-    public FieldShape Schema => new(Name, Shape, IsRequired) { MinFormatLevel = MinFormatLevel };
+    public FieldShape Schema => new(Name, Shape, IsRequired);
 
     public static StepField CreateStringField(string name, TextShape shape, Func<RunbookStep, string?> get, Action<RunbookStep, string> set) => new(
         name,

@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts.Terminals;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Reading;
@@ -27,7 +26,6 @@ internal static class StepFieldDefinitions
             s => s.Description, (s, v) => s.Description = v)
                 .WithPlanMapping((s, v) => s with { Description = v[0] }, s => StepFieldSchemas.ToArrayOrEmpty(s.Description)) with
         {
-            MinFormatLevel = FormatFeature.StepDescriptions,
             EffectDescription = "the description",
         },
         new("command", StepFieldSchemas.CommandShape, (s, read) => s.Command = StepFieldSchemas.ReadCommand(read),
@@ -63,18 +61,16 @@ internal static class StepFieldDefinitions
                 StepFieldSchemas.AbsolutePathShape, 1, 100, Unique: true),
             s => s.Files, (s, v) => s.Files = v) with
         {
-            MinFormatLevel = FormatFeature.AutomaticHostRollback,
             EffectDescription = "the restored files",
         },
         GuardField.Definition,
         new(StepPreview.Field, StepPreview.Shape, (s, read) => s.Preview = StepPreview.ReadFromStep(read, s.Command) ?? s.Preview,
             StepPreview.WriteNormalForm)
         {
-            MinFormatLevel = FormatFeature.StepPreviews,
             GetValues = s => s.Preview?.Command.Argv ?? [],
             GetDisplayValues = s => StepPreview.DescribePreview(s, command => command.ToString()),
             GetDigestValues = s => StepPreview.DescribePreview(s, StepPreview.FormatForDigest),
-            Capability = StepPreview.Capability,
+            IsInDigest = true,
         },
         new("retry", StepFieldSchemas.RetryShape, StepFieldSchemas.ReadRetry,
             StepFieldSchemas.WriteRetry) { GetDisplayValues = StepFieldSchemas.FormatRetry },
@@ -127,21 +123,19 @@ internal static class StepFieldDefinitions
             (s, read) => s.Inventory = read.HasField("inventory") ? read.GetStringOrList("inventory") : s.Inventory,
             (json, s) => json.WriteStringArray("inventory", s.Inventory))
         {
-            MinFormatLevel = FormatFeature.Playbooks,
             EffectDescription = "the inventory hosts",
             GetValues = s => s.Inventory,
             SetValues = (s, v) => s.Inventory = v,
             GetDisplayValues = s => s.Inventory.IsDefaultOrEmpty ? [] : [RangeListFormatter.FormatNames(s.Inventory.Select(h => h.Name))],
             GetDigestValues = s => s.Inventory.IsDefaultOrEmpty ? [] : [.. s.Inventory.SelectMany(
                 h => h.Labels.SelectMany(l => new[] { l.Key, l.Value }).Prepend(h.Address).Prepend(h.Name).Append(""))],
-            Capability = "playbook-inventory",
+            IsInDigest = true,
         },
         KubeStepFields.Cluster,
         KubeStepFields.Namespace,
         new(StepFolder.Field, StepFolder.Shape, StepFolder.ReadIntoStep, StepFolder.WriteNormalForm)
         {
             IsShared = true,
-            MinFormatLevel = FormatFeature.StepFolders,
         },
         DatabaseStepFields.Sql,
         DatabaseStepFields.Database,
@@ -152,7 +146,6 @@ internal static class StepFieldDefinitions
         StepField.CreateStringField("become", StepFieldSchemas.UserNameShape, s => s.Become, (s, v) => s.Become = v) with
         {
             IsShared = true,
-            MinFormatLevel = FormatFeature.Become,
             GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Become),
         },
         new("rollout", StepFieldSchemas.RolloutShape, (s, read) => s.Rollout = StepFieldSchemas.ReadRollout(read) ?? s.Rollout,
@@ -173,10 +166,9 @@ internal static class StepFieldDefinitions
         new("ask", new TextShape("Instructions for a manual step, in Markdown. Use instead of 'command'.", 8000, Multiline: true),
             StepFieldSchemas.ReadManualStep, (json, s) => json.WriteString("ask", s.Ask is null ? null : s.Command.Argv[^1]))
         {
-            MinFormatLevel = FormatFeature.ManualSteps,
             GetValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Ask?.Text),
             GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Question?.Text),
-            Capability = "ask",
+            IsInDigest = true,
         },
         new(StepFieldSchemas.AnswerTimeoutField, StepFieldSchemas.TimeoutShape, (_, _) => { }, (json, s) =>
         {
@@ -184,30 +176,22 @@ internal static class StepFieldDefinitions
                 json.WriteDuration(StepFieldSchemas.AnswerTimeoutField, TimeSpan.FromSeconds(seconds));
         })
         {
-            MinFormatLevel = FormatFeature.AnswerTimeouts,
             IsStoredOnly = true,
         },
         new("answers", new ListShape("The answers that the operator can choose from in a manual step. The selected answer is available as "
             + "{{steps.ID.answer}}. Default: done.",
             new CommandArgumentShape("An answer.", 100), 1, 20,
             Unique: true), (s, read) => s.Ask = s.Ask is { } ask ? ask with { Answers = read.GetStringList("answers") } : null,
-            (json, s) => json.WriteStringArray("answers", s.Ask?.Answers ?? []))
-        {
-            MinFormatLevel = FormatFeature.ManualSteps,
-        },
+            (json, s) => json.WriteStringArray("answers", s.Ask?.Answers ?? [])),
         new("by", StepFieldSchemas.AnswererShape,
-            (s, read) => s.Ask = s.Ask is { } ask ? ask with { By = read.GetString("by") } : null, (json, s) => json.WriteString("by", s.Ask?.By))
-        {
-            MinFormatLevel = FormatFeature.ManualSteps,
-        },
+            (s, read) => s.Ask = s.Ask is { } ask ? ask with { By = read.GetString("by") } : null, (json, s) => json.WriteString("by", s.Ask?.By)),
         new("outputs", new ListShape(
             "Values from the step's output or answer, available to later steps as {{steps.ID.NAME}}.", StepOutputFields.OutputShape, 1, 32),
             StepOutputFields.ReadOutputs, StepOutputFields.WriteOutputs),
         StepField.CreateStringListField("keep", StepFieldSchemas.KeepShape, s => s.Keep, (s, v) => s.Keep = v)
             .WithPlanMapping((s, v) => s with { Keep = v }, s => s.Keep.IsDefault ? [] : s.Keep) with
         {
-            MinFormatLevel = FormatFeature.KeptFiles,
-            Capability = KeptFile.Capability,
+            IsInDigest = true,
             EffectDescription = "the artifacts",
         },
         StepField.CreateStringField("when", new TextShape(
@@ -216,7 +200,6 @@ internal static class StepFieldDefinitions
         StepField.CreateBooleanField("always", "Whether the step is a cleanup, which also runs if a failure or cancellation follows a change.",
             s => s.IsCleanup, (s, v) => s.IsCleanup = v) with
         {
-            MinFormatLevel = FormatFeature.CleanupSteps,
             GetDisplayValues = s => s.IsCleanup ? ["also runs after a failure or a cancellation"] : [],
         },
         StepLoop.Definition,
@@ -224,16 +207,14 @@ internal static class StepFieldDefinitions
         StepField.CreateStringField("terminal", StepFieldSchemas.CreateIdentifierShape(
             "The name of the step's terminal. Steps that use the same terminal share shell variables and the working directory."), s => s.Terminal, (s, v) => s.Terminal = v) with
         {
-            MinFormatLevel = FormatFeature.SharedTerminals,
             GetDisplayValues = ShellStateFormatter.FormatForDisplay,
             GetDigestValues = ShellStateFormatter.FormatForDigest,
-            Capability = PlannedTerminal.Capability,
+            IsInDigest = true,
         },
         StepField.CreateBooleanField("check", "Whether the step comes from the included runbook's pre-checks or post-checks.",
             s => s.IsCheck, (s, v) => s.IsCheck = v) with { IsStoredOnly = true },
         new("wave", StepWave.StoredShape, (s, read) => s.Wave = StepWave.ReadStored(read) ?? s.Wave, StepWave.WriteNormalForm)
         {
-            MinFormatLevel = FormatFeature.Waves,
             IsStoredOnly = true,
         },
     ];

@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Reading;
@@ -36,8 +35,6 @@ internal static class StepFieldSchemas
         )
         {
             AllowsInputTemplates = true,
-            GetFormatLevel = name =>
-                KeptFile.HasPlainCharacters(name) || name.Contains("{{", StringComparison.Ordinal) ? 0 : FormatFeature.UnrestrictedKeptFileNames,
         },
         1,
         KeptFile.MaxPatterns,
@@ -80,10 +77,7 @@ internal static class StepFieldSchemas
         new FieldShape("command", CommandShape, true),
         DatabaseStepFields.RollbackSql,
         new FieldShape("shell", new BooleanShape("Whether the command is a script.")),
-        new FieldShape("become", UserNameShape with { Description = "The user account that runs the rollback on the hosts. Default: the step's user." })
-        {
-            MinFormatLevel = FormatFeature.Become,
-        },
+        new FieldShape("become", UserNameShape with { Description = "The user account that runs the rollback on the hosts. Default: the step's user." }),
         new FieldShape("timeout", TimeoutShape),
         new FieldShape(
             "conditions",
@@ -91,14 +85,8 @@ internal static class StepFieldSchemas
                 new ChoiceShape("A condition.", "failure", "manual"), 1, 2, Unique: true)
         ),
         new FieldShape("ask", new TextShape(
-            "Instructions for rolling back a manual step, in Markdown. Use instead of 'command'.", 8000, Multiline: true))
-        {
-            MinFormatLevel = FormatFeature.ManualRollbacks,
-        },
+            "Instructions for rolling back a manual step, in Markdown. Use instead of 'command'.", 8000, Multiline: true)),
         new FieldShape("by", AnswererShape with { Description = "The group or role that performs the rollback. Default: the same as for the step." })
-        {
-            MinFormatLevel = FormatFeature.ManualRollbacks,
-        }
     )
     {
         Substitutes =
@@ -190,10 +178,7 @@ internal static class StepFieldSchemas
             new FieldShape("env", new TextShape(
                 "The environment variable that passes the credential to the step.", 128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name")),
             new FieldShape("path_env", new TextShape("The environment variable that contains the path of the credential's file, such as KUBECONFIG.",
-                128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name"))
-            {
-                MinFormatLevel = FormatFeature.CredentialPathVariables,
-            },
+                128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name")),
             new FieldShape("ttl", new DurationShape(
                 "How long the credential is leased to the step. Maximum: 5m.", TimeSpan.FromSeconds(1), StepCredential.MaxTtl))));
 

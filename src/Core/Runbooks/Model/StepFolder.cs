@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -17,9 +16,6 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
 
     /// <summary>The directory in which a command finds its copy of the folder.</summary>
     public const string CopyPath = InputFile.StepFolderPath;
-
-    /// <summary>The capability of a worker that supports folders on command steps, and folders that are transferred in parts.</summary>
-    public const string Capability = "folder-copies";
 
     private static readonly ValueShape PathShape = new TextShape("A folder path relative to the runbook.", 180, "^[^/~]",
         "a path relative to the runbook, such as 'playbooks'");
@@ -48,14 +44,6 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
 
     /// <summary>Returns whether a working directory is the copy of the folder or one of its subdirectories.</summary>
     internal static bool IsInCopy(string directory) => directory == CopyPath || directory.StartsWith(CopyPath + "/", StringComparison.Ordinal);
-
-    /// <summary>Returns whether a step needs a worker with <see cref="Capability"/>.</summary>
-    public static bool RequiresCapability(RunbookStep step) => step.Folder is { } folder
-        && (folder.Size > InputFile.MaxBytes || StepConnectorRegistry.FindByName(step.Connector) is not { RequiresFolder: true });
-
-    /// <summary>Returns the format level that a runbook needs because older servers reject one of its folders.</summary>
-    internal static FormatLevelRequirement GetRequiredFormat(Runbook runbook) =>
-        runbook.EnumerateAllSteps().Any(s => RequiresCapability(s.Step)) ? new(FormatFeature.ExtendedStepFolders, Field) : default;
 
     /// <summary>Returns an error message if a folder is too large to copy to the hosts of an SSH step, or null.</summary>
     public static string? ValidateSizes(Runbook runbook) => runbook.EnumerateAllSteps().Select(s => s.Step)

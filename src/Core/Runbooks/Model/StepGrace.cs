@@ -1,9 +1,7 @@
 using Cavra.Actors.Clouds;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
@@ -23,9 +21,8 @@ public static class StepGrace
 
     internal static StepField Definition { get; } = new(Field, Shape, Read, Write)
     {
-        MinFormatLevel = FormatFeature.GracePeriods,
         GetDisplayValues = step => step.GraceSeconds == 0 ? [] : [DurationFormat.Format(TimeSpan.FromSeconds(step.GraceSeconds))],
-        Capability = TargetStepField.Capability,
+        IsInDigest = true,
     };
 
     /// <summary>Returns how long the step's command may take to stop after an interrupt. Zero means that it is killed at once.</summary>

@@ -1,5 +1,4 @@
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
@@ -33,7 +32,6 @@ internal static class StepLoop
     public static StepField Definition { get; } = new(
         Field, Shape, (step, reader) => step.ForEach = reader.GetStringOrList(Field), (json, step) => json.WriteStringArray(Field, step.ForEach))
     {
-        MinFormatLevel = FormatFeature.StepLoops,
         EffectDescription = "the items",
         GetValues = step => step.ForEach,
         SetValues = (step, values) => step.ForEach = values,
@@ -44,7 +42,6 @@ internal static class StepLoop
     public static StepField KeyDefinition { get; } = StepField.CreateStringField(
         "loop", new TextShape("The loop that the step belongs to.", RunbookStep.MaxStoredNameLength), s => s.LoopKey, (s, v) => s.LoopKey = v) with
     {
-        MinFormatLevel = FormatFeature.LoopItems,
         IsStoredOnly = true,
     };
 

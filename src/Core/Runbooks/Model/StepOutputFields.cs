@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
@@ -32,16 +31,10 @@ internal static class StepOutputFields
         new("file", new TextShape("A file in the step's working directory to read instead of standard output.", 128,
             "^[A-Za-z0-9_][A-Za-z0-9._-]*$", "a file name without a directory")),
         new("json", new TextShape("A JSON pointer to the value, such as /items/0/name.", 1024, "^(/|$)", "a JSON pointer that starts with /")),
-        new("column", new TextShape("SQL steps only. The result column that has the value. Everyone who can view the run sees it.", 128))
-        {
-            MinFormatLevel = FormatFeature.SqlOutputs,
-        },
+        new("column", new TextShape("SQL steps only. The result column that has the value. Everyone who can view the run sees it.", 128)),
         new("grant", new ObjectShape("The values for which a standing approval can cover the steps that use this output.",
             new FieldShape("pattern", new TextShape("A regular expression that the whole value, or each item, must match.", 1024), true),
-            new FieldShape("max_items", new IntegerShape("The most items that a list can have on one host.", 1, ListInputExpander.MaxItems))))
-        {
-            MinFormatLevel = FormatFeature.GrantedOutputs,
-        },
+            new FieldShape("max_items", new IntegerShape("The most items that a list can have on one host.", 1, ListInputExpander.MaxItems)))),
     ];
 
     public static readonly ValueShape OutputShape = new ObjectShape("A value taken from the step's standard output, or entered in a manual step.",
@@ -50,8 +43,8 @@ internal static class StepOutputFields
         .. CommandOutputFields,
         new FieldShape("pattern", new TextShape(
             "A regular expression that extracts the value (the first group, if there is one). In a manual step, the entered value must match this expression.", 1024)),
-        new("type", TypeShape) { MinFormatLevel = FormatFeature.TypedOutputs },
-        .. ManualOutputFields.Select(f => f with { MinFormatLevel = FormatFeature.ManualSteps }),
+        new("type", TypeShape),
+        .. ManualOutputFields,
     ]);
 
     public static StepOutputRule ReadOutput(RawMap map)

@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
@@ -21,9 +20,6 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     /// <summary>The name of the preview step's output, which holds the digest of the preview result.</summary>
     internal const string EffectOutputName = "effect";
 
-    /// <summary>The worker capability that is required to rerun a preview and compare its result.</summary>
-    public const string Capability = "previews";
-
     private const string AutoValue = "auto";
 
     private static readonly ValueShape CommandShape = new ObjectShape(
@@ -37,10 +33,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     internal static readonly ValueShape Shape = new UnionShape(
         "How to preview the step's changes: a mapping with a command, or 'auto' on hosts, Kubernetes clusters and databases.",
         new TextShape("Shows the difference that the step's command makes to each file, Kubernetes object or row.", 100,
-            $"^{AutoValue}$", "auto, or a mapping with a command")
-        {
-            GetFormatLevel = _ => FormatFeature.AutomaticPreviews,
-        },
+            $"^{AutoValue}$", "auto, or a mapping with a command"),
         CommandShape);
 
     /// <summary>Whether the preview is derived from the step's own command.</summary>
@@ -81,7 +74,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
         _ => [],
     };
 
-    /// <summary>Formats a preview command for the step digest. Stored plans and older workers depend on this exact text.</summary>
+    /// <summary>Formats a preview command for the step digest. Stored plans depend on this exact text.</summary>
     internal static string FormatForDigest(StepCommand command) => command.Shell
         ? command.Argv[0]
         : string.Join(' ', command.Argv.Select(a => a.Length > 0 && !a.AsSpan().ContainsAny(" \t\n'\"") ? a : ShellQuoting.QuoteAlways(a)));

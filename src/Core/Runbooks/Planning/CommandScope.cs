@@ -12,20 +12,8 @@ public sealed record CommandScope(int FormatLevel, TargetInventory Inventory)
     public bool Supports(int feature) => FormatLevel >= feature;
 
     /// <summary>Returns the first format that the request needs and the cluster lacks, or null.</summary>
-    public FormatLevelRequirement? FindMissingFormat(AdHocCommand request) => request.GetAllCommands()
-        .SelectMany(ListRequiredFormats)
-        .Where(required => required.Level > FormatLevel)
-        .Cast<FormatLevelRequirement?>()
-        .FirstOrDefault();
+    public FormatLevelRequirement? FindMissingFormat(AdHocCommand request) => null;
 
     public AdHocCommand Arrange(AdHocCommand request) =>
         TargetKinds.ListAll<ITypedCommandRules>().Aggregate(request, (arranged, rules) => rules.Arrange(arranged, this));
-
-    private static IEnumerable<FormatLevelRequirement> ListRequiredFormats(AdHocCommand command)
-    {
-        if (command.Target is not null)
-            yield return new(FormatFeature.SharedTargetField, TargetReference.Field);
-        foreach (var rules in TargetKinds.ListAll<ITypedCommandRules>())
-            yield return rules.GetRequiredFormat(command);
-    }
 }

@@ -43,12 +43,12 @@ public abstract record PlanningRequest
     internal int ProgramLevel => Math.Clamp(SharedFormatLevel, FormatFeature.HostProbes, FormatLevel.Newest);
 
     /// <summary>Whether a change can get an undo that is <see cref="RollbackAction.IsOnlyOffered"/>, because it could also run without one.</summary>
-    internal bool CanOfferUndo => IsAdHoc && Supports(FormatFeature.OfferedUndo) && AcceptsMissingRollback && !IsEmergency;
+    internal bool CanOfferUndo => IsAdHoc && AcceptsMissingRollback && !IsEmergency;
 
     /// <summary>Whether to omit the previews of rows that would follow another change, because each would need a further approval.</summary>
     public bool OmitsLateRowPreviews { get; init; }
 
-    /// <summary>How long automatic rollbacks keep their saved copies. Zero while a server of an earlier release may delete them.</summary>
+    /// <summary>How long automatic rollbacks keep their saved copies.</summary>
     public TimeSpan SavedCopyLifetime { get; init; } = PlannedUndo.DefaultLifetime;
 
     public TargetInventory Inventory { get; init; } = TargetInventory.Empty;

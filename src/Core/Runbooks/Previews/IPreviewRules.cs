@@ -29,7 +29,6 @@ internal interface IPreviewRules
 }
 
 /// <summary>The names of a kind's automatic preview. They are part of step digests, so they must never change.</summary>
-/// <param name="Capability">The capability of a worker that limits a step to the changes in its preview.</param>
 /// <param name="Description">Describes the preview of a step.</param>
 /// <param name="StepDescription">Describes the generated step that runs the preview.</param>
-internal sealed record PreviewTerms(string Capability, string Description, string StepDescription);
+internal sealed record PreviewTerms(string Description, string StepDescription);

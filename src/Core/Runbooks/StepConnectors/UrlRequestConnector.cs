@@ -22,19 +22,6 @@ public abstract class UrlRequestConnector : RemoteClientConnector
     /// <summary>The option that specifies a CA certificate file for verifying the server.</summary>
     public const string CaFileOption = "--ca";
 
-    /// <summary>The capability of a worker that supports the options in <see cref="ExtendedOptions"/>.</summary>
-    public const string OptionsCapability = "service-options";
-
-    /// <summary>The command options that workers from the first release do not support.</summary>
-    protected abstract ImmutableArray<string> ExtendedOptions { get; }
-
-    /// <inheritdoc/>
-    public override ImmutableArray<BuiltInCapability> BuiltInCapabilities => [new(Name), new(OptionsCapability)];
-
-    /// <inheritdoc/>
-    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) =>
-        step.Command.Argv.Concat(step.Rollback?.Command.Argv ?? []).Any(ExtendedOptions.Contains) ? [Name, OptionsCapability] : [Name];
-
     /// <summary>The default <c>User-Agent</c> header. Some services reject requests that have none.</summary>
     public static string UserAgent { get; } = $"cavra-actors/{typeof(UrlRequestConnector).Assembly.GetName().Version!.ToString(3)}";
 

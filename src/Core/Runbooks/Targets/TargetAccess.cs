@@ -25,6 +25,6 @@ internal sealed record TargetAccess
     /// <summary>The longest timeout that the step's login allows.</summary>
     public int MaxSeconds { get; init; } = int.MaxValue;
 
-    /// <summary>What the worker must support, apart from the step's connector.</summary>
+    /// <summary>What the worker's configuration must offer, apart from the step's connector.</summary>
     public IEnumerable<string> Capabilities { get; init; } = [];
 }

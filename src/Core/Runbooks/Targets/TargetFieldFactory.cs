@@ -1,5 +1,4 @@
 using Cavra.Actors.Credentials;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
@@ -63,7 +62,6 @@ internal static class TargetFieldFactory<T>
     public static TargetField<T> CreateSegment(string noun, Func<T, string, T> set) =>
         CreateName("network_segment", $"The network segment of the workers that can reach the {noun}", 128, t => t.NetworkSegment, set) with
         {
-            MinFormatLevel = FormatFeature.TargetSegments,
             IsAudited = true,
             ChangeOrder = 3,
             Validate = target => [target.NetworkSegment == WorkerRequirements.AnySegment ? "must name a segment, or be left out" : null],

@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -11,9 +10,6 @@ internal static class TargetStepField
 {
     public const string ChangeRuleId = TargetChange.RulePrefix + "target-changed";
 
-    /// <summary>The worker capability for this field, and for the other step fields of format 12.</summary>
-    public const string Capability = "shared-target-field";
-
     private const string Name = TargetReference.Field;
     private const string LoginName = "login";
 
@@ -24,18 +20,16 @@ internal static class TargetStepField
 
     public static StepField Definition { get; } = StepField.CreateStringField(Name, Shape, s => s.Target, (s, v) => s.Target = v) with
     {
-        MinFormatLevel = FormatFeature.SharedTargetField,
         EffectDescription = "the target",
         GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Target?.ToReference().ToString()),
         GetDigestValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Target?.ToStepTarget().Digest),
-        Capability = Capability,
+        IsInDigest = true,
     };
 
     public static StepField LoginDefinition { get; } = StepField.CreateStringField(LoginName, LoginShape, s => s.Login, (s, v) => s.Login = v) with
     {
-        MinFormatLevel = FormatFeature.Clouds,
         GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Login),
-        Capability = Capability,
+        IsInDigest = true,
     };
 
     public static IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)

@@ -45,7 +45,6 @@ internal abstract class WorkerTargetKind<T> : ITargetKind
             Locks = [TargetLockNames.ForTarget(target)],
             Logins = target.Logins,
             Destinations = [new(target.ToStepTarget().DisplayName, target.NetworkSegment, IsIdentified: false)],
-            Capabilities = [PlannedTarget.GetCapability(Name)],
         };
     }
 

@@ -22,9 +22,6 @@ public sealed record TextShape(
 {
     /// <summary>Whether the string may contain input templates. The pattern is checked after the templates are substituted.</summary>
     public bool AllowsInputTemplates { get; init; }
-
-    /// <summary>Returns the format level that a server must support to accept a value; null if all servers accept the same values.</summary>
-    public Func<string, int>? GetFormatLevel { get; init; }
 }
 
 /// <summary>A command argument: a string, or a number or boolean that is used exactly as written, as in <c>["sleep", 5]</c>.</summary>
@@ -86,8 +83,4 @@ public sealed record DictionaryShape(string Description, ValueShape Value, int M
 public sealed record UnionShape(string Description, params ValueShape[] Options) : ValueShape(Description);
 
 /// <summary>A named field of a <see cref="ObjectShape"/>.</summary>
-public sealed record FieldShape(string Name, ValueShape Shape, bool Required = false)
-{
-    /// <summary>The lowest format level at which servers can read this field in a stored document.</summary>
-    public int MinFormatLevel { get; init; }
-}
+public sealed record FieldShape(string Name, ValueShape Shape, bool Required = false);

@@ -18,12 +18,6 @@ public sealed class AnsibleConnector : StepConnector
     /// <summary>The capability of a worker that has Ansible installed.</summary>
     public const string Capability = "ansible";
 
-    /// <summary>The capability of a worker that supports SSH certificate login for playbooks.</summary>
-    private const string CertificateCapability = "ansible-certificates";
-
-    /// <summary>The capability of a worker that accepts <c>--inventory</c> in a playbook's command.</summary>
-    private const string InventoryOptionCapability = "ansible-inventory-option";
-
     /// <summary>The maximum number of hosts that Ansible handles in parallel. Each fork is a process of about 40 MB.</summary>
     private const int MaxForks = 20;
 
@@ -89,19 +83,10 @@ public sealed class AnsibleConnector : StepConnector
             RequiredProgram = "ansible-playbook",
             IsOptional = true,
         },
-        new(CertificateCapability) { RequiredProgram = "ansible-playbook", IsOptional = true },
-        new(InventoryOptionCapability) { RequiredProgram = "ansible-playbook", IsOptional = true },
     ];
 
     /// <inheritdoc/>
-    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step)
-    {
-        ImmutableArray<string> capabilities = UsesCertificates(step) ? [Capability, CertificateCapability] : [Capability];
-        capabilities = capabilities.AddRange(SshConnector.ListOptionCapabilities(step));
-        return PlaybookCommandLine.HasInventoryOption(step.Command, step.Rollback?.Command, step.Preview?.Command)
-            ? capabilities.Add(InventoryOptionCapability)
-            : capabilities;
-    }
+    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) => [Capability];
 
     /// <inheritdoc/>
     internal override FormatLevelRequirement GetRequiredFormat(RunbookStep step) =>
@@ -128,9 +113,6 @@ public sealed class AnsibleConnector : StepConnector
         return new("login", $"with certificates that allow any command as {string.Join(", ", accounts)} on these hosts for the duration of the step "
             + $"(at most {DurationFormat.Format(duration)}), because Ansible's scripts are not known in advance");
     }
-
-    private static bool UsesCertificates(PlannedStep step) =>
-        step.AllHosts.Any(h => h.ConnectionChain.Any(hop => hop.Certificate));
 
     /// <summary>Defaults to root for policy evaluation, because a playbook can switch users on its own.</summary>
     public override string? GetEffectiveUser(string? become) => become ?? "root";

@@ -1,6 +1,5 @@
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts.Calls;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -28,27 +27,7 @@ public sealed class DatabaseConnector : StepConnector
     internal override bool AllowsListsInArgument(string argument, Func<string, bool> isList) => true;
 
     /// <inheritdoc/>
-    public override ImmutableArray<BuiltInCapability> BuiltInCapabilities =>
-        [new(SqlParameterTypes.Capability), new(SqlReadSettings.Capability), new(SqlScript.Capability), new(MySqlRowScript.Capability)];
-
-    /// <inheritdoc/>
-    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step)
-    {
-        if (step.Database is not { } database)
-            return [];
-        List<string> capabilities = [];
-        if (database.Jump is { } jump)
-            capabilities.AddRange(new SshConnector().GetRequiredCapabilities(step with { Hosts = [jump] }));
-        if (SqlParameterTypes.HasMarkers(step))
-            capabilities.Add(SqlParameterTypes.Capability);
-        if (!database.CanWrite && SqlReadSettings.SharesSession(SqlScript.Parse(step.Command, database.IsPostgres, out _), database.IsPostgres))
-            capabilities.Add(SqlReadSettings.Capability);
-        if (UsesExtendedSql(step, database))
-            capabilities.Add(SqlScript.Capability);
-        if (step.CapturesRows && !database.IsPostgres)
-            capabilities.Add(MySqlRowScript.Capability);
-        return [.. capabilities];
-    }
+    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) => step.Database?.Jump is null ? [] : [SshConnector.Capability];
 
     /// <inheritdoc/>
     public override StepCommand SubstituteInputs(StepCommand command, IReadOnlyDictionary<string, string> inputs) =>
@@ -75,13 +54,6 @@ public sealed class DatabaseConnector : StepConnector
     public override NamedValue? GetDisplayNotice(PlannedStep step) =>
         step.Database?.Secrets is { } secrets ? new("secrets", $"{string.Join(", ", secrets.Names)} (HMAC-SHA256 {secrets.Digest})") : null;
 
-    /// <summary>A server of release 1.2.0 could not load a runbook with a long script.</summary>
-    internal override FormatLevelRequirement GetRequiredFormat(RunbookStep step)
-    {
-        var texts = step.Command.Argv.Concat(step.Rollback?.Command.Argv ?? []);
-        return texts.Any(sql => SqlScript.IsLong(sql, isPostgres: false)) ? new(FormatFeature.LongSqlScripts, DatabaseStepFields.SqlField) : default;
-    }
-
     /// <summary>Leaves the command unchanged, because the plan selects the read user.</summary>
     internal override StepCommand RestrictToReadOnly(StepCommand command) => command;
 
@@ -107,13 +79,6 @@ public sealed class DatabaseConnector : StepConnector
         if (step.Rollback is { IsAutomatic: false, Ask: null } rollback && ValidateSql(rollback.Command) is { } rollbackProblem)
             yield return ("rollback", rollbackProblem);
     }
-
-    private static bool UsesExtendedSql(PlannedStep step, PlannedDatabase database) =>
-        SqlScript.IsPrecheck(step.Command)
-        || (step.CapturesRows && database.IsPostgres && SqlRowScript.HasSettingsOrQueries(step.Command))
-        || (!database.CanWrite && SqlExplainScript.ExplainsChanges(step.Command, database.IsPostgres))
-        || SqlTransactionBlock.IsExtended(step.Command.Argv[0], database.IsPostgres)
-        || (step.Rollback is { Automatic: false, Command.Argv: [var rollback, ..] } && SqlTransactionBlock.IsExtended(rollback, database.IsPostgres));
 
     // The dialect is known only when a run is planned, which checks the SQL again.
     private static string? ValidateSql(StepCommand command)

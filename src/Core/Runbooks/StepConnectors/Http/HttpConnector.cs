@@ -14,9 +14,6 @@ public sealed class HttpConnector : UrlRequestConnector
     /// <inheritdoc/>
     protected override int UrlArgumentIndex => 1;
 
-    /// <inheritdoc/>
-    protected override ImmutableArray<string> ExtendedOptions => [CaFileOption, HttpStepRequest.HeaderOption];
-
     /// <summary>
     /// Resolves an unknown outcome where possible. A read-only request simply failed, and a request that never left the worker did not run.
     /// </summary>

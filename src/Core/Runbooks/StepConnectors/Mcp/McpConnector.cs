@@ -20,9 +20,6 @@ public sealed class McpConnector : UrlRequestConnector
     /// <inheritdoc/>
     protected override int UrlArgumentIndex => 0;
 
-    /// <inheritdoc/>
-    protected override ImmutableArray<string> ExtendedOptions => [CaFileOption];
-
     /// <summary>Presents the call to policy as a program named <c>mcp</c>, with the tool as its subcommand.</summary>
     public override StepCommand ToPolicyCommand(StepCommand command) => McpStepRequest.Parse(command.Argv, out _) is { } call
         ? new StepCommand { Argv = ["mcp", call.Tool, call.ArgumentsJson, "--server", call.ServerUrl.OriginalString] }

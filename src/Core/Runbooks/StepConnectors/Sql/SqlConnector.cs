@@ -1,4 +1,3 @@
-using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -8,24 +7,8 @@ namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 /// <summary>Runs SQL statements with bound parameters on PostgreSQL, MySQL or MariaDB.</summary>
 public sealed class SqlConnector : RemoteClientConnector
 {
-    private const string DryRunCapability = "sql-dry-run";
-
     /// <inheritdoc/>
     public override string Name => "sql";
-
-    /// <inheritdoc/>
-    public override ImmutableArray<BuiltInCapability> BuiltInCapabilities => [new(Name), new(DryRunCapability)];
-
-    /// <inheritdoc/>
-    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step)
-    {
-        List<string> capabilities = [Name];
-        if (new[] { step.Command, step.Preview?.Command }.OfType<StepCommand>().Any(c => c.Argv.Contains(SqlStepRequest.DryRunOption)))
-            capabilities.Add(DryRunCapability);
-        if (SqlParameterTypes.HasMarkers(step))
-            capabilities.Add(SqlParameterTypes.Capability);
-        return [.. capabilities];
-    }
 
     /// <inheritdoc/>
     internal override bool HasSqlArguments => true;

@@ -23,7 +23,7 @@ public static class ArtifactFetchCallBuilder
     /// </summary>
     public static ConnectorCall CreateCall(PlannedStep step, PlannedHost host, string nonce)
     {
-        var script = step.Keep.Any(KeptFile.RequiresPatternCapability) ? BuildExtendedScript(step.Keep) : BuildPlainScript(step.Keep);
+        var script = step.Keep.Any(KeptFile.IsExtendedPattern) ? BuildExtendedScript(step.Keep) : BuildPlainScript(step.Keep);
         var planned = step with { Files = default, HostValues = default, Credentials = [new CredentialUse("", SelectedFileVariable, 0)] };
         return new ConnectorCall(planned, new StepCommand { Argv = [script], Shell = true }, host with { LoginProfile = false }, nonce);
     }

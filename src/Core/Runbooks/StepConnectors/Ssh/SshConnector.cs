@@ -6,13 +6,11 @@ using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Inspections;
-using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Hosts.Sudo;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Hosts.TrailingReads;
-using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
@@ -28,15 +26,6 @@ public sealed class SshConnector : StepConnector
 {
     /// <summary>The capability of a worker that has the OpenSSH client installed.</summary>
     public const string Capability = "ssh-client";
-
-    /// <summary>The capability of a worker that can run commands as another user on a host.</summary>
-    public const string BecomeCapability = "become";
-
-    /// <summary>The capability of a worker that can log in with an SSH certificate.</summary>
-    public const string CertificateCapability = "ssh-certificates";
-
-    /// <summary>The capability of a worker that applies a host's <c>login_profile</c> setting.</summary>
-    public const string LoginProfileCapability = "ssh-login-profile";
 
     private const string CertificateAdvice =
         " The host did not accept the certificate. Compare its sshd_config with the output of 'cavra host ca', check its "
@@ -63,54 +52,10 @@ public sealed class SshConnector : StepConnector
 
     /// <inheritdoc/>
     public override ImmutableArray<BuiltInCapability> BuiltInCapabilities =>
-    [
-        new(Capability, "install the OpenSSH client on a worker and restart the worker") { RequiredProgram = "ssh" },
-        new(BecomeCapability) { RequiredProgram = "ssh" },
-        new(CertificateCapability) { RequiredProgram = "ssh" },
-        .. HostFieldDefinitions.SshOptions.Select(option => new BuiltInCapability(option.Capability) { RequiredProgram = "ssh" }),
-        new(LoginProfileCapability) { RequiredProgram = "ssh" },
-        new(FileEditCommand.Capability) { RequiredProgram = "ssh" },
-    ];
+        [new(Capability, "install the OpenSSH client on a worker and restart the worker") { RequiredProgram = "ssh" }];
 
     /// <inheritdoc/>
-    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step)
-    {
-        var capabilities = ImmutableArray.Create(Capability);
-        if ((step.Become ?? step.Rollback?.Become) is not null)
-            capabilities = capabilities.Add(BecomeCapability);
-        if ((step.Command.Edit ?? step.Rollback?.Command.Edit) is not null)
-            capabilities = capabilities.Add(FileEditCommand.Capability);
-        capabilities = capabilities.AddRange(GuardField.ListCapabilities(step));
-        if (step.HostChange?.Probe is not null)
-            capabilities = capabilities.Add(PlannedProbe.Capability);
-        capabilities = capabilities.AddRange(ListOptionCapabilities(step));
-        if (ContainerItems.AreUsedBy(step))
-            capabilities = capabilities.Add(PlannedHostChange.ContainerCapability);
-        if (step.HostChange is { } change && Math.Max(change.Level, change.Probe?.Level ?? 0) is > 0 and var level)
-            capabilities = capabilities.Add(HostChangeItems.FormatProgramCapability(level));
-        if (step.HostChange is { IsExpandedOnHost: true } or { IsUndoOptional: true })
-            capabilities = capabilities.Add(PlannedHostChange.TreeCapability);
-        if (step.Inspection is not null || step.AllHosts.Any(host => host.SudoCredential is not null))
-            capabilities = capabilities.Add(PlannedInspection.Capability);
-        if (step.Inspection is { Scripts.IsDefault: false })
-            capabilities = capabilities.Add(NamedScript.Capability);
-        if (step.Terminal?.Line is not null || PromptScript.IsPromptLine(step.Command))
-            capabilities = capabilities.Add(PlannedLine.Capability);
-        if (step.HostChange is { IsKeptAfterFailedRead: true })
-            capabilities = capabilities.Add(PlannedHostChange.TrailingReadCapability);
-        if (step.OnUnhealthy is not null)
-            capabilities = capabilities.Add(HostHealth.Capability);
-        if (step.AllHosts.Any(host => host.LoginProfile))
-            capabilities = capabilities.Add(LoginProfileCapability);
-        return step.AllHosts.Any(host => host.ConnectionChain.Any(h => h.Certificate))
-            ? capabilities.Add(CertificateCapability)
-            : capabilities;
-    }
-
-    /// <summary>Returns the capabilities for the SSH options that the step's hosts and jump hosts have.</summary>
-    internal static IEnumerable<string> ListOptionCapabilities(PlannedStep step) => HostFieldDefinitions.SshOptions
-        .Where(option => step.AllHosts.Any(host => host.ConnectionChain.Any(hop => option.FormatPlanned(hop) is not null)))
-        .Select(option => option.Capability);
+    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) => [Capability];
 
     /// <inheritdoc/>
     public override ConnectorLaunch CreateLaunch(ConnectorCall call)
