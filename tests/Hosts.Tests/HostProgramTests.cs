@@ -6,7 +6,7 @@ namespace Cavra.Actors.Hosts.Tests;
 
 public sealed class HostProgramTests
 {
-    /// <summary>Released workers read these commands in the same way, so a row must not change.</summary>
+    /// <summary>Stored plans depend on how these commands are read, so a row must not change.</summary>
     [Theory]
     [InlineData("cp /a /b", "diff undo")]
     [InlineData("cp a /b", "undo matches")]
@@ -125,6 +125,17 @@ public sealed class HostProgramTests
     [InlineData("echo stop web; ./deploy", false)]
     public void MayStop_Command_FindsOnlyStopsOfTheService(string text, bool expected) =>
         ServiceStopAnalyzer.MayStop(CreateStep(text), "web").ShouldBe(expected);
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(11, 2)]
+    [InlineData(12, 3)]
+    public void ReadMatches_StoredProbe_NumbersOnlyTheCallsOfItsPrograms(int level, int calls)
+    {
+        var command = CreateStep("git -C /a reset --hard v1; git -C /b pull; rm /c/*").Command;
+
+        HostCommandAnalyzer.ReadMatches(new PlannedProbe { Command = command, Level = level }).Calls.Length.ShouldBe(calls);
+    }
 
     private static PlannedStep CreateStep(string text) => new()
     {

@@ -70,6 +70,7 @@ internal sealed partial class ExecutionSession
             Check = check is { Hosts.IsDefault: false } && check.Hosts.Any(h => h.Name == host) ? check with { Hosts = [plannedHost] } : null,
             Requester = session.RequestedBy,
             Ticket = session.TicketId,
+            TimeLeftAfterUpgrade = ScriptFormatRules.FindTimeLeftAfterUpgrade(session, _context.UtcNow),
         };
     }
 }

@@ -4,7 +4,6 @@ using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -119,6 +118,5 @@ internal sealed class HostRollbackRunner(StepCommandRunner commands, CommandInvo
         await place.WriteOutputAsync($"\n{DescribeCheck(hasPassed)}\n");
     }
 
-    /// <summary>A server of an earlier release takes the outcome from these words.</summary>
-    private static string DescribeCheck(bool hasPassed) => $"the check {(hasPassed ? "passes after the rollback" : PhraseFallback.CheckStillFails)}";
+    private static string DescribeCheck(bool hasPassed) => $"the check {(hasPassed ? "passes" : "still fails")} after the rollback";
 }

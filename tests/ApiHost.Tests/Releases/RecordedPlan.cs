@@ -28,14 +28,8 @@ internal sealed partial record RecordedPlan(PlanInput Input, JsonNode Reply, Lis
 
     public SessionPlan? ReadPlan() => Reply["plan"].Deserialize<SessionPlan>(WireJson.Options);
 
-    /// <summary>Lists the scripts that the current code allows for the recorded plan.</summary>
-    public IEnumerable<string> ListAllowedScripts() => ListScripts((calls, host) => calls.GetForcedCommand(host));
-
-    /// <summary>Lists only those that a current worker sends.</summary>
-    public IEnumerable<string> ListOwnScripts() =>
-        ListScripts((calls, host) => SshConnector.GetForcedCommand(calls.CreateCurrentCall() with { PreviousCommand = null }, host));
-
-    private IEnumerable<string> ListScripts(Func<CertifiedCallFactory, PlannedHost, string> getForcedCommand)
+    /// <summary>Lists the scripts that today's workers send for the recorded plan.</summary>
+    public IEnumerable<string> ListCurrentScripts()
     {
         var steps = ReadPlan()?.Steps ?? [];
         foreach (var step in steps.Where(step => step is { Connector: "ssh", Hosts.IsDefaultOrEmpty: false, Template: null }))
@@ -43,9 +37,9 @@ internal sealed partial record RecordedPlan(PlanInput Input, JsonNode Reply, Lis
             var permit = new LoginPermit { Step = step with { Hosts = [step.Hosts[0]] }, Inspected = step, RunKey = "1-0" };
             foreach (var (purpose, isRollback) in ListCalls(step))
             {
-                var forced = getForcedCommand(new(permit, purpose, isRollback, "nonce"), step.Hosts[0]);
-                foreach (Match hash in HashRegex().Matches(forced))
-                    yield return $"step {step.Number} {(isRollback ? "Rollback" : purpose)} {hash.Value[..16]}";
+                var call = new CertifiedCallFactory(permit, purpose, isRollback, "nonce").CreateCall();
+                var hash = HashRegex().Matches(SshConnector.GetForcedCommand(call, step.Hosts[0])).ShouldHaveSingleItem().Value;
+                yield return $"step {step.Number} {(isRollback ? "Rollback" : purpose)} {hash[..16]}";
             }
         }
     }

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Documents;
@@ -30,14 +31,25 @@ public sealed class RecordedPlanTests(ApiFixture fixture)
     }
 
     [Fact]
-    public void ReleasedPlan_KeepsItsDigests_AndItsWorkersScriptsAreAllowed()
+    public void HostScripts_ChangedSinceLatestRelease_HaveANewFormat()
     {
-        var plans = Recordings.SelectMany(RecordedPlan.ReadAll).ToList();
+        var latest = Recordings.Last();
+        var releasedFormat = int.Parse(Path.GetFileName(Path.GetDirectoryName(latest))!, CultureInfo.InvariantCulture);
+        var plans = RecordedPlan.ReadAll(latest);
 
-        plans.SelectMany(recorded => recorded.Scripts).ShouldNotBeEmpty();
-        foreach (var recorded in plans)
+        var changed = plans.SelectMany(plan => plan.ListCurrentScripts().Except(plan.Scripts).Select(script => $"{plan.Input}: {script}")).ToList();
+
+        plans.SelectMany(plan => plan.Scripts).ShouldNotBeEmpty();
+        (changed.Count == 0 || FormatLevel.Newest > releasedFormat).ShouldBeTrue(
+            $"{changed.Count} host scripts differ from those of format {releasedFormat}, such as {changed.FirstOrDefault()}. Hosts would reject "
+            + $"the logins of that release's workers. Raise FormatLevel.Newest to {releasedFormat + 1}, or revert the change.");
+    }
+
+    [Fact]
+    public void ReleasedPlan_KeepsItsDigests()
+    {
+        foreach (var recorded in Recordings.SelectMany(RecordedPlan.ReadAll))
         {
-            recorded.Scripts.Except(recorded.ListAllowedScripts()).ShouldBeEmpty(recorded.Input.ToString());
             if (recorded.ReadPlan() is not { } plan)
                 continue;
             var origin = new StepOrigin(plan.RunbookId, plan.RunbookVersion, plan.RunbookDigest, plan.EnvironmentProfile);
@@ -52,7 +64,7 @@ public sealed class RecordedPlanTests(ApiFixture fixture)
         foreach (var input in PlanInput.ListAll())
         {
             var plan = new RecordedPlan(input, await _planner.PlanAsync(input), []);
-            plans.Add(plan with { Scripts = [.. plan.ListOwnScripts()] });
+            plans.Add(plan with { Scripts = [.. plan.ListCurrentScripts()] });
         }
 
         RecordedPlan.WriteAll(path, plans);

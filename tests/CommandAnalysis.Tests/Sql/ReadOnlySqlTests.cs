@@ -97,7 +97,6 @@ public sealed class ReadOnlySqlTests
         var command = new StepCommand { Argv = [script], Shell = true };
 
         ReadOnlySqlClientRewriter.RestrictToReadOnly(command).Argv[0].Split("BEGIN READ ONLY").Length.ShouldBe(61);
-        LegacySqlClientRewriter.TryRestrict(command).ShouldBeNull();
     }
 
     [Theory]
@@ -111,11 +110,6 @@ public sealed class ReadOnlySqlTests
         ReadOnlyStepAnalyzer.IsCommandReadOnly(command, PolicyData.Default).ShouldBeFalse();
         ReadOnlySqlClientRewriter.RestrictToReadOnly(command).Argv[0].ShouldEndWith("Start a new run.' >&2; exit 1");
     }
-
-    [Fact]
-    public void TryRestrict_ForEarlierRelease_ProducesItsExactText() =>
-        LegacySqlClientRewriter.TryRestrict(new() { Argv = ["psql -c \"select 1\" | head"], Shell = true })!.Argv[0]
-            .ShouldBe("psql -q -c \"SET TRANSACTION READ ONLY; select 1\" | head");
 
     [Theory]
     [InlineData("[psql, -c, select 1]", "critical: false", true)]

@@ -10,8 +10,10 @@ public sealed partial class HostChangePlanTests
     [Fact]
     public void Compile_UpgradeAddsTheHomeGuard_KeepsAStandingApproval()
     {
-        var step = FormatStep("chmod 750 /home/deploy", "rollback: auto");
-        var approved = new PlanReply { Plan = Compile(step, password: "cred-sudo", isUpgraded: false).Plan, InputsDigest = "none" };
+        var plan = Compile(FormatStep("chmod 750 /home/deploy", "rollback: auto"), password: "cred-sudo").Plan!;
+        var plain = Compile(FormatStep("chmod 750 /srv/shop", "rollback: auto"), password: "cred-sudo").Plan!.Steps[0];
+        var unguarded = plan.Steps[0] with { Guard = null, Hosts = plain.Hosts, Credentials = plain.Credentials };
+        var approved = new PlanReply { Plan = plan with { Steps = [unguarded] }, InputsDigest = "none" };
         var runs = new GrantedRuns
         {
             RunbookId = "rb-t",
@@ -26,8 +28,9 @@ public sealed partial class HostChangePlanTests
             RequestedBy = "ann",
         };
 
-        var upgraded = approved with { Plan = Compile(step, password: "cred-sudo").Plan };
+        var upgraded = approved with { Plan = plan };
 
+        unguarded.Hosts[0].BecomeCredential.ShouldBeNull();
         upgraded.Plan!.Steps[0].Hosts[0].BecomeCredential.ShouldBe("cred-sudo");
         GrantBinding.DescribeDifference(runs, upgraded).ShouldBeNull();
     }

@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
@@ -41,13 +40,6 @@ public sealed partial class HostChangePlanTests
     }
 
     [Theory]
-    [InlineData("git checkout -f v2")]
-    [InlineData("git reset --hard origin/main")]
-    [InlineData("git pull --recurse-submodules")]
-    public void Compile_GitThatDiscardsOrRecurses_HasNoUndoUntilEveryWorkerSavesLocalFiles(string command) =>
-        PlanCompiler.Compile(CreateTypedRequest(command) with { SharedFormatLevel = FormatLevel.Eleventh }).Plan!.Steps[0].Rollback.ShouldBeNull();
-
-    [Theory]
     [InlineData("git pull", true)]
     [InlineData("git -C /srv/shop checkout v2", true)]
     [InlineData("git -c core.hooksPath=/tmp pull", false)]
@@ -58,14 +50,6 @@ public sealed partial class HostChangePlanTests
         var rules = PlanCompiler.Compile(CreateTypedRequest(command)).Plan!.Steps[0].Decision.Rules;
 
         rules.Single(rule => rule.Id == UnknownProgramRule.RuleId).Reason.ShouldMention(isKnown ? "change with Git" : "does not know");
-    }
-
-    [Fact]
-    public void Compile_GitBeforeTheUpgradeIsComplete_IsPlannedAsAnUnknownProgram()
-    {
-        var step = PlanCompiler.Compile(CreateTypedRequest("git pull") with { SharedFormatLevel = FormatLevel.Tenth }).Plan!.Steps[0];
-
-        (step.Irreversible, step.HostChange).ShouldBe((true, null));
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Changes;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
@@ -200,10 +199,10 @@ public sealed partial class HostChangePlanTests
 
     private static string FormatStep(string command, string fields = "") => $"{{command: {JsonSerializer.Serialize(command)}, {fields}}}";
 
-    private static CompiledPlan Compile(string steps, bool infers = false, string? password = null, bool isUpgraded = true) =>
-        PlanCompiler.Compile(CreateRequest(steps, infers, password, isUpgraded));
+    private static CompiledPlan Compile(string steps, bool infers = false, string? password = null) =>
+        PlanCompiler.Compile(CreateRequest(steps, infers, password));
 
-    private static CompileRequest CreateRequest(string steps, bool infers, string? password = null, bool isUpgraded = true)
+    private static CompileRequest CreateRequest(string steps, bool infers, string? password = null)
     {
         var loaded = RunbookLoader.Load($"runbook_id: rb-t\nhosts: web\ninputs: [{{name: name, default: shop}}]\nsteps: [{steps}]", RunbookFormat.Yaml);
         loaded.Problems.ShouldBeEmpty();
@@ -222,7 +221,6 @@ public sealed partial class HostChangePlanTests
             Runbook = loaded.Runbook!,
             Policy = Team,
             InfersRollbacks = infers,
-            SharedFormatLevel = isUpgraded ? FormatLevel.Newest : FormatLevel.Ninth,
             Inventory = TargetInventory.From(new Dictionary<string, InventoryHost> { ["web"] = host }),
         };
     }

@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts.Commands;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
@@ -61,7 +60,6 @@ public sealed class HostProbePlanTests
         plan.Gates.Count(gate => !gate.Automatic).ShouldBe(approvals);
         plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
         WorkerPolicyChecker.FindPlanDenialReason(plan, WorkerPresetRules.GetShippedPolicy(plan.Requirements)).ShouldBeNull();
-        PlanCompiler.Compile(request with { SharedFormatLevel = FormatLevel.Eighth }).Problems.ShouldNotBeEmpty();
     }
 
     [Fact]

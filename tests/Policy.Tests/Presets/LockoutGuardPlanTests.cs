@@ -1,6 +1,5 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Guards;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
@@ -26,14 +25,12 @@ public sealed class LockoutGuardPlanTests
     [InlineData("sudo chgrp app /var/lib/deploy")]
     [InlineData("sudo systemctl daemon-reload && sudo systemctl restart ssh.socket")]
     [InlineData("sudo cp /srv/port.conf /etc/systemd/system/ssh.socket.d/")]
-    public void Compile_HomeOrSocket_IsGuardedOrElseWarnedAbout(string command)
+    public void Compile_HomeOrSocket_IsGuarded(string command)
     {
         var plan = TeamPlanFixture.Compile(CreateRequest(command));
-        var duringUpgrade = TeamPlanFixture.Compile(CreateRequest(command) with { SharedFormatLevel = FormatLevel.Ninth });
 
         (plan.Steps[0].Guard is not null, HasWarning(plan)).ShouldBe((true, false));
         plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
-        (duringUpgrade.Steps[0].Guard, HasWarning(duringUpgrade)).ShouldBe((null, true));
     }
 
     [Theory]
@@ -78,18 +75,16 @@ public sealed class LockoutGuardPlanTests
     }
 
     [Theory]
-    [InlineData("auto", true, true)]
-    [InlineData("auto", false, false)]
-    [InlineData("/opt/revert", true, false)]
-    public void Compile_UndoOfAGuardedStep_IsGuardedOrElseWarnedAbout(string rollback, bool isUpgraded, bool isGuarded)
+    [InlineData("auto", true)]
+    [InlineData("/opt/revert", false)]
+    public void Compile_UndoOfAGuardedStep_IsGuardedOrElseWarnedAbout(string rollback, bool isGuarded)
     {
         var request = CreateRequest(new AdHocCommand(EditSettings) { Hosts = ["web-1"], Rollback = rollback, IsGuarded = true });
         var steps = TeamPlanFixture.Compile(request).Steps;
         var part = new UndoPart(new(new(1), "1-1", [1], [1]), ["web-1"], steps) { IsWritten = rollback != "auto" };
         var undo = UndoRunbookBuilder.BuildRunbook(new("edit", [part], []), TargetEnvironment.Prod);
 
-        var level = isUpgraded ? FormatLevel.Newest : FormatLevel.Ninth;
-        var plan = TeamPlanFixture.Compile(request with { Runbook = undo, InfersRollbacks = false, SharedFormatLevel = level });
+        var plan = TeamPlanFixture.Compile(request with { Runbook = undo, InfersRollbacks = false });
 
         (plan.Steps[^1].Guard is not null, HasWarning(plan)).ShouldBe((isGuarded, !isGuarded));
     }

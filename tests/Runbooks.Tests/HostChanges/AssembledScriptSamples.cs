@@ -4,8 +4,8 @@ using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Probes;
+using Cavra.Actors.Hosts.Programs;
 using Cavra.Actors.Hosts.Scripts;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 
@@ -14,10 +14,10 @@ namespace Cavra.Actors.Runbooks.Tests.HostChanges;
 /// <summary>The code that a worker sends to a host, for enough kinds of step to use every file of <c>Core/Hosts/Scripts</c>.</summary>
 internal static partial class AssembledScriptSamples
 {
-    public static readonly Dictionary<string, string> Parts = typeof(HostScriptVersion).Assembly.GetManifestResourceNames()
+    public static readonly Dictionary<string, string> Parts = typeof(HostScriptLibrary).Assembly.GetManifestResourceNames()
         .Where(name => name.StartsWith("changes/", StringComparison.Ordinal))
         .Select(name => Path.GetFileNameWithoutExtension(name))
-        .ToDictionary(name => name, name => HostScriptVersion.Current.Load(name));
+        .ToDictionary(name => name, name => HostScriptLibrary.Load(name));
 
     public static readonly string[] Uses =
     [
@@ -51,7 +51,7 @@ internal static partial class AssembledScriptSamples
 
         var (step, purpose) = CertifiedCallSamples.Get(use);
         var calls = new CertifiedCallFactory(new() { Step = step, RunKey = "1-0" }, purpose, isRollback: use == "restore", "nonce");
-        return calls.CreateCurrentCall() with { Host = Host };
+        return calls.CreateCall() with { Host = Host };
     }
 
     private static PlannedStep? CreateNewerStep(string use)
@@ -89,7 +89,7 @@ internal static partial class AssembledScriptSamples
             "compose list" => ProbeScript.CreateListStep(compose with { IsDryRun = true, OnUnhealthy = null }),
             "compose limit" => ProbeScript.CreateLimitedStep(compose),
             "git list" => ProbeScript.CreateListStep(
-                saved with { HostChange = new() { Probe = new() { Command = CreateScript("git pull"), Level = FormatLevel.Eleventh } } }),
+                saved with { HostChange = new() { Probe = new() { Command = CreateScript("git pull"), Level = ProgramSet.All.ToStored() } } }),
             "git save" => HostChangeScript.CreateStep(
                 saved with { HostChange = new() { Items = [new("checkout", "/srv/shop")], IsExpandedOnHost = true } }, "1-0", Host, isRollback: false),
             "git pull" => saved with { Command = CreateScript("git pull && true") },

@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Tests.HostChanges;
 
-/// <summary>Steps as release 1.0.0 planned them, which together use every host script.</summary>
+/// <summary>Steps for each kind of call that a login certificate covers.</summary>
 internal static class CertifiedCallSamples
 {
     public static readonly PlannedHost Host =
@@ -52,7 +52,6 @@ internal static class CertifiedCallSamples
         "save" or "restore" => (Saved, CertifiedCall.Change),
         "save file" => (Saved with { HostChange = Change with { Items = [Change.Items[0]] } }, CertifiedCall.Change),
         "save trees" => (Probed, CertifiedCall.Change),
-        "previewed" => (Saved with { Preview = new(Command, [], "") { IsAuto = true } }, CertifiedCall.Change),
         "observe" => (Saved with { HostChange = null }, CertifiedCall.Change),
         "undo" => (Saved with { Undo = Undo }, CertifiedCall.Step),
         "sources" => (Saved, CertifiedCall.Sources),
@@ -62,11 +61,7 @@ internal static class CertifiedCallSamples
         "open" => (Plain with { Command = CreateScript("#!cavra open /etc/a") }, CertifiedCall.Step),
         "edit" => (Plain with { Command = CreateScript("#!cavra edit " + Patch) }, CertifiedCall.Step),
         "upload" => (Plain with { Copy = new("/etc/a", new("id", "a", 1, "hash", "644")) }, CertifiedCall.Step),
-        "download" => (Plain with { Copy = new("/etc/a") }, CertifiedCall.Step),
         "guard" => (Guarded, CertifiedCall.Guard),
-        "guard edit" => (Guarded with { Rollback = new(CreateScript("#!cavra revert " + Patch), 60, []) }, CertifiedCall.Guard),
-        "guarded save" => (Guarded, CertifiedCall.Change),
-        "guarded step" => (Guarded, CertifiedCall.Step),
         _ => throw new ArgumentOutOfRangeException(nameof(use)),
     };
 

@@ -43,19 +43,6 @@ public sealed partial class SshCertificateStepTests
         result.Detail.ShouldMention("posix ... bash ... &>");
     }
 
-    [SshHostsFact]
-    public async Task RunAdHocCommand_CertificateOfPreviousRelease_RunsAsOrdinaryBashScript()
-    {
-        var command = AdHocRunbookBuilder.BuildRunbook(new("echo {a,b} $0") { Hosts = ["open"] }, out _)!.Steps[0].Command;
-
-        var (result, output) = await RunStepAsync("open", command.Argv, modifyCertificate: certificate => certificate with
-        {
-            ForcedCommand = certificate.ForcedCommand!.Remove(certificate.ForcedCommand.IndexOf("case \" ", StringComparison.Ordinal) + 7, 65),
-        });
-
-        output.ShouldBe("a b /dev/fd/4\n", result.Detail);
-    }
-
     private Task<(StepExecutionResult End, string Output)> RunAdHocAsync(string host, string text, string? become = null, string? rollback = null)
     {
         var built = AdHocRunbookBuilder.BuildRunbook(new(text) { Hosts = [host], Rollback = rollback ?? "true" }, out _)!.Steps[0];

@@ -150,6 +150,21 @@ public sealed partial class SshCertificateStepTests(SandboxFixture sandbox, SshC
     }
 
     [SshHostsFact]
+    public async Task RunStep_CertificateAllowsAnyScript_RunsAnotherScriptWithItsSecrets()
+    {
+        var launcher = CertificateScriptBuilder.BuildForcedCommand("true", allowsAnyScript: true);
+
+        var (result, output) = await RunStepAsync("password", ["id -un; printf %s \"$SECRET\""], step => step with
+        {
+            Planned = step.Planned! with { Become = "root", Credentials = [new CredentialUse("cred-secret", "SECRET", 60)] },
+            SecretEnvironment = [new SecretVariable("SECRET", Encoding.UTF8.GetBytes(Secret))],
+            Credentials = [.. step.Credentials, new CredentialFile("cred-sudo", Encoding.UTF8.GetBytes(CertificateHostsFixture.Password + "\n"))],
+        }, modifyCertificate: certificate => certificate with { ForcedCommand = launcher });
+
+        (result.Outcome, output).ShouldBe((StepOutcome.Succeeded, "root\n" + Secret), result.Detail + result.StderrTail);
+    }
+
+    [SshHostsFact]
     public async Task RunStep_DuringCaRotation_ReachesHostThatTrustsEitherCa()
     {
         using var otherAuthority = SshCertificateAuthority.Create();
@@ -194,22 +209,6 @@ public sealed partial class SshCertificateStepTests(SandboxFixture sandbox, SshC
 
     private static StepExecution WithHost(StepExecution step, PlannedHost host) =>
         step with { Hosts = [host], Planned = step.Planned! with { Hosts = [host] } };
-
-    /// <summary>
-    /// During a rolling upgrade, an API server of the previous release issues certificates that allow only its own version of the script.
-    /// </summary>
-    [SshHostsFact]
-    public async Task RunStep_CertificateFromPreviousRelease_StillRunsAsRoot()
-    {
-        var (result, output) = await RunStepAsync(
-            "open", ["id", "-un"], step => step with { Planned = step.Planned! with { Become = "root" } }, isScript: false,
-            modifyCertificate: certificate => certificate with
-            {
-                ForcedCommand = certificate.ForcedCommand!.Remove(certificate.ForcedCommand.IndexOf("case \" ", StringComparison.Ordinal) + 7, 65),
-            });
-
-        output.ShouldBe("root\n", result.Detail);
-    }
 
     private async Task<(StepExecutionResult End, string Output)> RunStepAsync(
         string host, ImmutableArray<string> argv, Func<StepExecution, StepExecution>? configureStep = null, bool isScript = true,

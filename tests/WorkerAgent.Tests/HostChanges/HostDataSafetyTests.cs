@@ -1,4 +1,3 @@
-using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
@@ -108,22 +107,6 @@ public sealed class HostDataSafetyTests(SandboxFixture sandbox, ChangeHostsFixtu
         rig.Output.ShouldMention("hard links ... separate");
         (await rig.RunAsync(2)).Detail.ShouldBeNull();
         (await rig.ShellAsync("cat hard")).ShouldBe("old\n");
-    }
-
-    [SshHostsFact]
-    public async Task Rollback_EntryOfLevel8Scripts_IsRestored()
-    {
-        const string Command = "sed -i s/old/new/ @/a && mv @/b @/c && chmod 700 @";
-        await using var rig = await StartAsync("echo b >b; ln a hard", FormatStep(Command));
-        var start = await TreeSnapshot.TakeAsync(rig);
-        var script = HostChangeScript.CreateCertifiedCall(rig.Steps[0], rig.RunKey, rig.Steps[0].Hosts[0], false, "n").PreviousCommand!.Argv[0];
-        await File.WriteAllTextAsync(rig.LocalFolder + ".sh", script, TestContext.Current.CancellationToken);
-        var run = $"sudo sh -c 'CAVRA_CHANGE=save sh @.sh && {Command} && CAVRA_CHANGE=\"record 1\" sh @.sh'";
-        (await (await fixture.GetHostsAsync()).RunCommandAsync("gnu", run.Replace("@", rig.Folder, StringComparison.Ordinal))).ExitCode.ShouldBe(0);
-
-        (await rig.RollBackAsync(1)).Detail.ShouldBeNull(rig.Output);
-
-        start.ListDifferences(await TreeSnapshot.TakeAsync(rig)).ShouldBeEmpty();
     }
 
     [SshHostsTheory]

@@ -7,10 +7,12 @@ using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Application.Hosts.Certificates;
@@ -67,7 +69,11 @@ public sealed partial class LoginCertificateIssuer(
                 return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no files to save or check to repeat"));
             if (request.Call == CertifiedCall.Inspection && permit.Inspected is null)
                 return ([], Refusal.Create(ApiError.StaleAssignment, "the step has no inspection"));
-            var certificate = BuildCertificate(permit, request, host, login);
+            var timeLeft = await FindTimeLeftOnOutdatedWorkerAsync(worker, permit);
+            // Vault takes a lifetime of zero seconds for its default.
+            if (timeLeft < TimeSpan.FromSeconds(1))
+                return ([], Refusal.Create(ApiError.StaleAssignment, "the step has timed out"));
+            var certificate = BuildCertificate(permit, request, login, timeLeft);
             using var correlation = VaultCorrelation.BeginStepScope(
                 request.StepAttempt.SessionId.Value, request.StepAttempt.StepNumber, request.StepAttempt.Attempt, ("worker", worker.Value),
                 ("host", login.Name));
@@ -88,15 +94,31 @@ public sealed partial class LoginCertificateIssuer(
         }
     }
 
-    private SshCertificate BuildCertificate(LoginPermit permit, CertificateRequest request, PlannedHost host, PlannedHost login)
+    /// <summary>
+    /// Returns the time that a step has left if it began before an upgrade, on a standard worker that still has another format. This server
+    /// cannot build that worker's scripts. Returns null for any other step.
+    /// </summary>
+    private async Task<TimeSpan?> FindTimeLeftOnOutdatedWorkerAsync(WorkerId worker, LoginPermit permit)
     {
-        var (run, now) = (request.StepAttempt, clock.Time.GetUtcNow());
-        var calls = new CertifiedCallFactory(permit, request.Call, run.IsRollback, request.Nonce);
-        var step = calls.CreateCurrentCall().Step;
+        if (permit.TimeLeftAfterUpgrade is null)
+            return null;
+        var view = await grains.GetGrain<IAgentWorker>(worker.Value).GetWorkerViewAsync();
+        var isOutdated = int.TryParse(view?.Labels.GetValueOrDefault(FormatLevel.Label), CultureInfo.InvariantCulture, out var format)
+            && format != FormatLevel.Newest;
+        return isOutdated ? permit.TimeLeftAfterUpgrade : null;
+    }
+
+    /// <param name="timeLeft">See <see cref="FindTimeLeftOnOutdatedWorkerAsync"/>.</param>
+    private SshCertificate BuildCertificate(LoginPermit permit, CertificateRequest request, PlannedHost login, TimeSpan? timeLeft)
+    {
+        var (run, now, host) = (request.StepAttempt, clock.Time.GetUtcNow(), permit.Step!.Hosts[0]);
+        var call = new CertifiedCallFactory(permit, request.Call, run.IsRollback, request.Nonce).CreateCall();
+        var step = call.Step;
         // A playbook sends scripts that are not known in advance and logs in for each task, so its certificate has no forced command and
         // lasts for the whole step.
         var isUnrestricted = StepConnectorRegistry.GetForStep(step).HandlesMultipleHosts;
         var stepTimeout = isUnrestricted ? TimeSpan.FromSeconds(run.IsRollback ? step.Rollback!.TimeoutSeconds : step.TimeoutSeconds) : TimeSpan.Zero;
+        var lifetime = Validity + stepTimeout;
         return new SshCertificate
         {
             Serial = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
@@ -105,8 +127,8 @@ public sealed partial class LoginCertificateIssuer(
             // host.
             Principals = [login.User, $"{login.User}@{login.Name}"],
             ValidFrom = now - BackdateMargin,
-            ValidUntil = now + Validity + stepTimeout,
-            ForcedCommand = isUnrestricted && login == host ? null : calls.GetForcedCommand(login),
+            ValidUntil = now + (timeLeft < lifetime ? timeLeft.Value : lifetime),
+            ForcedCommand = isUnrestricted && login == host ? null : SshConnector.GetForcedCommand(call, login, allowsAnyScript: timeLeft.HasValue),
             SourceAddresses = login.LoginFrom,
             // Allow forwarding on jump hosts. Also allow it for an unrestricted login, which could connect onward anyway and whose host may
             // be another host's jump host.

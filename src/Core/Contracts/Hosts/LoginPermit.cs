@@ -33,4 +33,7 @@ public sealed record LoginPermit
 
     /// <summary>The ad hoc change whose inspection the attempt may run.</summary>
     [Id(540)] public PlannedStep? Inspected { get; init; }
+
+    /// <summary>The time until the attempt's deadline, if a server of another data format sent its command.</summary>
+    [Id(541)] public TimeSpan? TimeLeftAfterUpgrade { get; init; }
 }

@@ -36,7 +36,7 @@ public sealed record PlannedHostChange
     /// <summary>Whether the change stays if only a read at the end of the command exits with a nonzero code.</summary>
     [Id(500), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsKeptAfterFailedRead { get; init; }
 
-    /// <summary>The format level of the newest program whose changes the items cover. Omitted up to level 10.</summary>
+    /// <summary>The extra programs that the items cover: 11 for downloads and git checkouts, and 12 also for git resets.</summary>
     [Id(794), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public int Level { get; init; }
 
     [JsonIgnore] public bool HasServices => Items.Any(item => item.Action == HostChangeItem.Service);

@@ -27,6 +27,6 @@ public sealed record PlannedProbe
     /// <summary>Whether the command has calls of <c>docker</c> with a list.</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool ListsContainers { get; init; }
 
-    /// <summary>The format level of the newest program with a list. Omitted up to level 10.</summary>
+    /// <summary>The extra programs that have a list: 11 for git checkouts, and 12 also for git resets.</summary>
     [Id(793), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public int Level { get; init; }
 }

@@ -1,4 +1,3 @@
-using Cavra.Actors.Hosts.Scripts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Calls;
@@ -11,12 +10,6 @@ public sealed record ConnectorCall(PlannedStep Step, StepCommand Command, Planne
 {
     /// <summary>The user that the command runs as on the host, or null for the login user.</summary>
     public string? Become { get; init; }
-
-    /// <summary>The release whose scripts edit, copy and guard for the command.</summary>
-    internal HostScriptVersion Scripts { get; init; } = HostScriptVersion.Current;
-
-    /// <summary>The command that a worker of format level 8 runs instead, which a login certificate must allow too.</summary>
-    public StepCommand? PreviousCommand { get; init; }
 
     /// <summary>Whether the command reads the rest of standard input. Closing the input then does not kill it, so it must exit by itself.</summary>
     public bool ReadsInput { get; init; }

@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Calls;
 
-/// <summary>What a step does. Its stored command is a projection of this, for policy, digests and older releases.</summary>
+/// <summary>What a step does. Its stored command is a projection of this, for policy and digests.</summary>
 internal abstract record StepAction
 {
     private StepAction()

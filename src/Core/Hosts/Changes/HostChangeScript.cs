@@ -3,7 +3,6 @@ using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Scripts;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -23,13 +22,13 @@ public static class HostChangeScript
 
     /// <summary>Creates the SSH step that runs the script. If the step <see cref="SavesNothing"/>, the script only observes.</summary>
     /// <param name="runKey">See <see cref="HostChangeScope.RunKey"/>.</param>
-    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, bool isRollback, HostScriptVersion? version = null) =>
+    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, bool isRollback) =>
         new()
         {
             Number = step.Number,
             Name = step.Name,
             Phase = step.Phase,
-            Command = CreateCommand(step, runKey, host, isRollback, version ?? HostScriptVersion.Current),
+            Command = CreateCommand(step, runKey, host, isRollback),
             Connector = ShellConnectors.Ssh,
             Hosts = [host],
             Become = SelectAccount(step),
@@ -42,10 +41,9 @@ public static class HostChangeScript
         };
 
     /// <summary>Creates the SSH step that reports when the files that a step installs last changed.</summary>
-    public static PlannedStep CreateSourceCheckStep(PlannedStep step, PlannedHost host, HostScriptVersion? version = null)
+    public static PlannedStep CreateSourceCheckStep(PlannedStep step, PlannedHost host)
     {
-        version ??= HostScriptVersion.Current;
-        var script = $"{version.Sources}main 2>/dev/null\nsay end";
+        var script = $"{HostScriptLibrary.Sources}main 2>/dev/null\nsay end";
         return CreateStep(step, "", host, isRollback: false) with { Command = new() { Argv = [script], Shell = true } };
     }
 
@@ -55,11 +53,10 @@ public static class HostChangeScript
         && (probe.IsPrivileged || (change.Account ?? host.User) == host.User);
 
     /// <summary>Creates the SSH step that reports why a host would refuse to save the previewed step.</summary>
-    public static PlannedStep CreateUndoCheckStep(PlannedStep step, PlannedHost host, HostScriptVersion? version = null)
+    public static PlannedStep CreateUndoCheckStep(PlannedStep step, PlannedHost host)
     {
-        version ??= HostScriptVersion.Current;
         var settings = $"run_key='' requests=check login={ShellQuoting.QuoteAlways(host.User)} max_bytes={HostPaths.MaxSavedBytes}\n";
-        var script = $"{settings}{version.Check}{FormatItems(step, host, version)}\nmain 2>/dev/null\nsay end";
+        var script = $"{settings}{HostScriptLibrary.Check}{FormatItems(step, host)}\nmain 2>/dev/null\nsay end";
         return CreateStep(step, "", host, isRollback: false) with
         {
             Become = step.HostChange!.Account,
@@ -67,17 +64,11 @@ public static class HostChangeScript
         };
     }
 
-    /// <summary>Creates the call whose certificate allows the scripts of one release's workers and of level 8.</summary>
-    public static ConnectorCall CreateCertifiedCall(
-        PlannedStep step, string runKey, PlannedHost host, bool isRollback, string nonce, HostScriptVersion? version = null)
+    /// <summary>Creates the call that runs the script, for its login certificate.</summary>
+    public static ConnectorCall CreateCertifiedCall(PlannedStep step, string runKey, PlannedHost host, bool isRollback, string nonce)
     {
-        var scriptStep = CreateStep(step, runKey, host, isRollback, version);
-        return new(scriptStep, scriptStep.Command, host, nonce)
-        {
-            Become = scriptStep.Become,
-            IsGuarded = scriptStep.Guard is not null,
-            PreviousCommand = CreateCommand(step, runKey, host, isRollback, HostScriptVersion.Level8),
-        };
+        var scriptStep = CreateStep(step, runKey, host, isRollback);
+        return new(scriptStep, scriptStep.Command, host, nonce) { Become = scriptStep.Become, IsGuarded = scriptStep.Guard is not null };
     }
 
     /// <summary>Returns whether the step's command runs without saved copies. An optional diff must not add the limits of saving.</summary>
@@ -89,15 +80,15 @@ public static class HostChangeScript
     public static bool IsValidRunKey(string text) => text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiDigit(c) || c == '-');
 
     /// <summary>Builds the script that a lockout guard keeps on the host, from the functions of a rollback and its own.</summary>
-    internal static string BuildRevert(PlannedStep step, string runKey, PlannedHost host, HostScriptVersion version)
+    internal static string BuildRevert(PlannedStep step, string runKey, PlannedHost host)
     {
-        var (_, functions) = SelectFunctions(step, isRollback: true, version);
+        var (_, functions) = SelectFunctions(step, isRollback: true);
         if (step.Undo is not null)
-            functions += version.Checkouts + version.CheckoutRestore;
+            functions += HostScriptLibrary.Checkouts + HostScriptLibrary.CheckoutRestore;
         var command = step.Undo is null
-            ? FormatCommand(step, runKey, host, "flush revert", functions + version.Load("guard-revert"), version)
+            ? FormatCommand(step, runKey, host, "flush revert", functions + HostScriptLibrary.Load("guard-revert"))
             : FormatCommand(
-                step, runKey, host, "flush revert release", functions + FormatUndoLog(step, runKey, host) + version.Load("guard-redo"), version);
+                step, runKey, host, "flush revert release", functions + FormatUndoLog(step, runKey, host) + HostScriptLibrary.Load("guard-redo"));
         return $"{{\n{command.Argv[0]}\n}} </dev/null";
     }
 
@@ -106,15 +97,13 @@ public static class HostChangeScript
         step is { Inspection: not null, HostChange: { IsUndoOptional: true, Account: null or "root" }, Guard: null };
 
     /// <summary>Sets the variables with which a host decides what it saves, and where.</summary>
-    internal static string FormatSaveOptions(PlannedStep step, HostScriptVersion version)
+    internal static string FormatSaveOptions(PlannedStep step)
     {
         var options = "";
         if (step.Guard is null && !step.HostChange!.Items.Any(item => item.IsChangedPath))
             options += "has_only_services=yes\n";
         if (step is { Inspection.ChecksUndo: true, HostChange.IsUndoOptional: true })
             options += "frees_logs=yes\n";
-        if (!version.Supports(FormatFeature.ExtendedSaveOptions))
-            return options;
         if (CanSaveShared(step))
             options += "can_save_shared=yes\n";
         if (step is { Inspection: not null, Guard: null, OnUnhealthy: null })
@@ -133,29 +122,28 @@ public static class HostChangeScript
         _ => step.Become,
     };
 
-    private static StepCommand CreateCommand(PlannedStep step, string runKey, PlannedHost host, bool isRollback, HostScriptVersion version)
+    private static StepCommand CreateCommand(PlannedStep step, string runKey, PlannedHost host, bool isRollback)
     {
         if (SavesNothing(step))
-            return new() { Argv = [$"{version.Observe}main 2>/dev/null\nsay end"], Shell = true };
-        var (requests, functions) = SelectFunctions(step, isRollback, version);
+            return new() { Argv = [$"{HostScriptLibrary.Observe}main 2>/dev/null\nsay end"], Shell = true };
+        var (requests, functions) = SelectFunctions(step, isRollback);
         // A restore also takes the entries of other steps, which may have containers.
-        if (version.Supports(FormatFeature.Containers) && (isRollback || step.Undo is not null) && !step.HostChange!.HasContainers)
-            functions += ContainerItems.LoadSave(version) + ContainerItems.LoadRestore(version);
+        if ((isRollback || step.Undo is not null) && !step.HostChange!.HasContainers)
+            functions += ContainerItems.LoadSave() + ContainerItems.LoadRestore();
         if (isRollback || step.Undo is not null || (HasCheckouts(step) && requests.EndsWith("restore", StringComparison.Ordinal)))
-            functions += (HasCheckouts(step) ? "" : version.Checkouts) + version.CheckoutRestore;
+            functions += (HasCheckouts(step) ? "" : HostScriptLibrary.Checkouts) + HostScriptLibrary.CheckoutRestore;
         if (step.Undo is { Staying.IsDefaultOrEmpty: false })
-            functions += version.Load("merge");
+            functions += HostScriptLibrary.Load("merge");
         if (step is { Guard: not null, Rollback.Automatic: true })
-            functions += version.GuardedProtection;
+            functions += HostScriptLibrary.GuardedProtection;
         if (step is { Guard: not null, Undo: not null })
-            functions += FormatUndoLog(step, runKey, host) + version.Load("guard-undo");
+            functions += FormatUndoLog(step, runKey, host) + HostScriptLibrary.Load("guard-undo");
         if (!isRollback && HealthScript.AnswersRequest(step))
-            return FormatCommand(step, runKey, host, $"{requests} health", functions, version, HealthScript.LoadRequest(step, version));
-        return FormatCommand(step, runKey, host, requests, functions, version);
+            return FormatCommand(step, runKey, host, $"{requests} health", functions, HealthScript.LoadRequest(step));
+        return FormatCommand(step, runKey, host, requests, functions);
     }
 
-    private static StepCommand FormatCommand(
-        PlannedStep step, string runKey, PlannedHost host, string requests, string functions, HostScriptVersion version, string health = "")
+    private static StepCommand FormatCommand(PlannedStep step, string runKey, PlannedHost host, string requests, string functions, string health = "")
     {
         var change = step.HostChange!;
         // Two inventory hosts can be one machine.
@@ -163,7 +151,7 @@ public static class HostChangeScript
         var script = string.Create(CultureInfo.InvariantCulture, $$"""
             run_key={{ShellQuoting.QuoteAlways(directory)}} step={{step.Number}} requests='{{requests}}'
             lifetime={{change.LifetimeSeconds}} max_bytes={{HostPaths.MaxSavedBytes}} automatic={{(step.Rollback is { Automatic: true } ? "yes" : "no")}}
-            {{functions}}{{FormatOtherRuns(step.Undo, host)}}{{FormatItems(step, host, version)}}
+            {{functions}}{{FormatOtherRuns(step.Undo, host)}}{{FormatItems(step, host)}}
             {{health}}main
             say end
             """);
@@ -176,14 +164,14 @@ public static class HostChangeScript
         return $"undo_log=$base/{ShellQuoting.QuoteAlways(name)} undone_steps={string.Join(',', step.Undo!.Steps)}\n";
     }
 
-    internal static string FormatItems(PlannedStep step, PlannedHost host, HostScriptVersion version)
+    internal static string FormatItems(PlannedStep step, PlannedHost host)
     {
         var change = step.HostChange!;
         var function = change.IsExpandedOnHost ? "expand_item" : "item";
         var login = change.IsExpandedOnHost ? $"login={ShellQuoting.QuoteAlways(host.User)}\n" : "";
-        var library = change.HasContainers ? ContainerItems.LoadSave(version) : "";
+        var library = change.HasContainers ? ContainerItems.LoadSave() : "";
         if (HasCheckouts(step))
-            library += version.Checkouts + version.Load("checkout-targets");
+            library += HostScriptLibrary.Checkouts + HostScriptLibrary.Load("checkout-targets");
         var calls = change.Items.Select(item => item.IsContainer ? ContainerItems.FormatCall(item) : $"{function} {HostChangeItems.FormatItem(item)}");
         if (step.Rollback is { IsOnlyOffered: true })
             calls = calls.Prepend("say offered");
@@ -210,21 +198,21 @@ public static class HostChangeScript
         items.IsDefaultOrEmpty ? "" : $"{variable}={ShellQuoting.QuoteAlways(string.Concat(items.Select(item => '\n' + format(item))))}\n";
 
     /// <summary>Returns only what the attempt can need, because a host parses the whole script for each request.</summary>
-    private static (string Requests, string Functions) SelectFunctions(PlannedStep step, bool isRollback, HostScriptVersion version)
+    private static (string Requests, string Functions) SelectFunctions(PlannedStep step, bool isRollback)
     {
         if (step is { IsDryRun: true, Undo: null })
-            return ("inspect", version.Inspect);
-        var restore = step.HostChange!.HasContainers ? version.Restore + ContainerItems.LoadRestore(version) : version.Restore;
+            return ("inspect", HostScriptLibrary.Inspect);
+        var restore = step.HostChange!.HasContainers ? HostScriptLibrary.Restore + ContainerItems.LoadRestore() : HostScriptLibrary.Restore;
         if (isRollback || step.Undo is not null)
-            return (step.IsDryRun ? "survey" : "restore", version.Journal + version.Services + restore);
-        var saving = (version.Supports(FormatFeature.SaveOptions) ? FormatSaveOptions(step, version) : "") + version.Journal + version.Save;
+            return (step.IsDryRun ? "survey" : "restore", HostScriptLibrary.Journal + HostScriptLibrary.Services + restore);
+        var saving = FormatSaveOptions(step) + HostScriptLibrary.Journal + HostScriptLibrary.Save;
         if (step.HostChange!.IsExpandedOnHost || step.HostChange.Items.Any(item => item.Source.Length > 0))
-            saving += version.Trees;
+            saving += HostScriptLibrary.Trees;
         // A step is restored at once if it cannot start after its services have stopped, or if it differs from its preview.
-        if (version.CanQuiesce && step.HostChange!.Items.Any(item => item is { Action: HostChangeItem.Service, Name: "stop" }))
-            return ("save quiesce record restore", saving + version.Services + restore);
+        if (step.HostChange!.Items.Any(item => item is { Action: HostChangeItem.Service, Name: "stop" }))
+            return ("save quiesce record restore", saving + HostScriptLibrary.Services + restore);
         if (step is { Preview.IsAuto: true } or { Inspection.IsBinding: true })
-            return ("save record restore", saving + version.Services + restore);
-        return ("save record", saving + (step.HostChange!.HasServices ? version.Services : ""));
+            return ("save record restore", saving + HostScriptLibrary.Services + restore);
+        return ("save record", saving + (step.HostChange!.HasServices ? HostScriptLibrary.Services : ""));
     }
 }

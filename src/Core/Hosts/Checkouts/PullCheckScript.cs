@@ -2,7 +2,6 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Scripts;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -17,28 +16,26 @@ internal static class PullCheckScript
     /// <param name="rewrite">The other changes to the command. They number its parts, and so must not see the code of the check.</param>
     public static StepCommand AddChecks(ConnectorCall call, StepCommand command, Func<StepCommand, StepCommand> rewrite)
     {
-        if (!call.Scripts.Supports(FormatFeature.PullChecks))
-            return rewrite(command);
         if (command.Shell)
-            return ReplaceScript(AddChecks(command.Argv[0], call.Scripts, script => rewrite(ReplaceScript(script)).Argv[0]));
+            return ReplaceScript(AddChecks(command.Argv[0], script => rewrite(ReplaceScript(script)).Argv[0]));
 
         // For an argument list, the sudoers rule need not allow a shell.
         var account = call.Become is null ? FindPullAccount([.. command.Argv]) : null;
         command = rewrite(command);
-        return account is null ? command : command with { Argv = [.. ListCheckWords(call.Scripts), account, .. command.Argv] };
+        return account is null ? command : command with { Argv = [.. ListCheckWords(), account, .. command.Argv] };
 
         StepCommand ReplaceScript(string script) => command with { Argv = command.Argv.SetItem(0, script) };
     }
 
-    public static string AddChecks(string script, HostScriptVersion version, Func<string, string> rewrite)
+    public static string AddChecks(string script, Func<string, string> rewrite)
     {
-        if (!version.Supports(FormatFeature.PullChecks) || MarkPulls(script) is not { } marked)
+        if (MarkPulls(script) is not { } marked)
             return rewrite(script);
-        var check = string.Join(' ', ListCheckWords(version).Select(ShellQuoting.QuoteAlways));
+        var check = string.Join(' ', ListCheckWords().Select(ShellQuoting.QuoteAlways));
         return rewrite(marked).Replace(Placeholder, check, StringComparison.Ordinal);
     }
 
-    private static string[] ListCheckWords(HostScriptVersion version) => ["/bin/sh", "-c", version.Load("pull-check"), "sh"];
+    private static string[] ListCheckWords() => ["/bin/sh", "-c", HostScriptLibrary.Load("pull-check"), "sh"];
 
     /// <summary>Returns null if the script has no pull, or cannot be read.</summary>
     private static string? MarkPulls(string script)

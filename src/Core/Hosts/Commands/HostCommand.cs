@@ -18,7 +18,7 @@ internal sealed class HostCommand
 
     private readonly Lazy<string?> _requestedAction;
     private ImmutableDictionary<OperationContext, HostCommandEffects> _effects = ImmutableDictionary<OperationContext, HostCommandEffects>.Empty;
-    private ImmutableDictionary<int, ProbedCommand> _matches = ImmutableDictionary<int, ProbedCommand>.Empty;
+    private ImmutableDictionary<ProgramSet, ProbedCommand> _matches = ImmutableDictionary<ProgramSet, ProbedCommand>.Empty;
 
     private HostCommand(StepCommand source, ImmutableArray<DeclaredTool> tools)
     {
@@ -85,8 +85,8 @@ internal sealed class HostCommand
         return effects;
     }
 
-    public ProbedCommand GetMatches(int level) =>
-        ImmutableInterlocked.GetOrAdd(ref _matches, level, static (key, command) => MatchCollector.Collect(command, key), this);
+    public ProbedCommand GetMatches(ProgramSet programs) =>
+        ImmutableInterlocked.GetOrAdd(ref _matches, programs, static (key, command) => MatchCollector.Collect(command, key), this);
 
     private static bool IsInSequence(HostStatement statement) => statement.Syntax is { IsNested: false, Joiner: not "||" };
 

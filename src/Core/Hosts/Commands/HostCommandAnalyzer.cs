@@ -4,7 +4,6 @@ using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Programs;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Commands;
@@ -44,7 +43,7 @@ public static class HostCommandAnalyzer
     public static HostCommandEffects AnalyzeSaved(PlannedStep step, StepCommand command)
     {
         if (step.HostChange is { IsExpandedOnHost: true })
-            return AnalyzeTrees(step, HostCommand.Read(command, []), step.HostChange.Level);
+            return AnalyzeTrees(step, HostCommand.Read(command, []), step.HostChange.GetPrograms());
         return Analyze(step, command);
     }
 
@@ -59,16 +58,10 @@ public static class HostCommandAnalyzer
         return Analyze(step, step.Command).Operations;
     }
 
-    public static ProbedCommand ReadMatches(PlannedProbe probe) =>
-        ReadMatches(probe.Command, Math.Max(probe.Level, probe.ListsContainers ? FormatFeature.Containers : FormatFeature.HostProbes));
+    /// <summary>Reads the calls as they were numbered when the probe was planned.</summary>
+    public static ProbedCommand ReadMatches(PlannedProbe probe) => ReadMatches(probe.Command, probe.GetPrograms());
 
-    /// <param name="level">The plan's <see cref="FormatLevel"/>. An earlier release numbers the calls without those of newer programs.</param>
-    public static ProbedCommand ReadMatches(StepCommand command, int level = FormatLevel.Newest)
-    {
-        if (command.Edit is not null)
-            return ProbedCommand.Unknown with { Impacts = ListImpacts(command) };
-        return HostCommand.Read(command, []).GetMatches(level);
-    }
+    public static ProbedCommand ReadMatches(StepCommand command) => ReadMatches(command, ProgramSet.All);
 
     /// <summary>Returns why a command has no undo although people expect one, as a clause, or null.</summary>
     public static string? ExplainMissingUndo(PlannedStep step)
@@ -78,19 +71,27 @@ public static class HostCommandAnalyzer
         if (LacksOnlyQuotes(step))
             return QuotingAdvice;
         var calls = HostCommand.Read(step.Command, []).Statements.Where(statement => !statement.IsRead).Select(statement => statement.Call);
-        if (!calls.OfType<ProgramCall>().Any(call => HostPrograms.Find(call, FormatLevel.Newest)?.IsUndoExpected(call) == true))
+        if (!calls.OfType<ProgramCall>().Any(call => HostPrograms.Find(call)?.IsUndoExpected(call) == true))
             return null;
-        return AnalyzeForUndo(step, step.Command, [], FormatLevel.Newest).Problem;
+        return AnalyzeForUndo(step, step.Command, [], ProgramSet.All).Problem;
+    }
+
+    internal static ProbedCommand ReadMatches(StepCommand command, ProgramSet programs)
+    {
+        if (command.Edit is not null)
+            return ProbedCommand.Unknown with { Impacts = ListImpacts(command) };
+        return HostCommand.Read(command, []).GetMatches(programs);
     }
 
     /// <summary>Also accepts the patterns, trees and containers that a host can save. No diff can be calculated for them.</summary>
-    internal static HostCommandEffects AnalyzeForUndo(PlannedStep step, StepCommand command, ImmutableArray<DeclaredTool> tools, int level = 0)
+    internal static HostCommandEffects AnalyzeForUndo(
+        PlannedStep step, StepCommand command, ImmutableArray<DeclaredTool> tools, ProgramSet programs = ProgramSet.Containers)
     {
         var literal = Analyze(step, command, tools);
         if (literal.Problem is null || !IsScript(step, command))
             return literal;
         var parsed = HostCommand.Read(command, tools);
-        var effects = AnalyzeTrees(step, parsed, level);
+        var effects = AnalyzeTrees(step, parsed, programs);
         if (effects.Problem is not null)
             return literal with { Problem = effects.Problem };
         if (parsed.RequestedAction is not null)
@@ -134,18 +135,19 @@ public static class HostCommandAnalyzer
     private static bool LacksOnlyQuotes(PlannedStep step)
     {
         var command = HostCommand.Read(step.Command, []);
-        return AnalyzeTrees(step, command, FormatLevel.Newest).Problem is not null
-            && AnalyzeTrees(step, command, FormatLevel.Newest, quotesExpressions: true) is { Problem: null, Operations.IsEmpty: false } quoted
+        return AnalyzeTrees(step, command, ProgramSet.All).Problem is not null
+            && AnalyzeTrees(step, command, ProgramSet.All, quotesExpressions: true) is { Problem: null, Operations.IsEmpty: false } quoted
             && !quoted.Operations.SelectMany(HostChangeItems.ListSaved).Any(HostPaths.IsProtected);
     }
 
-    private static HostCommandEffects AnalyzeTrees(PlannedStep step, HostCommand command, int level = 0, bool quotesExpressions = false)
+    private static HostCommandEffects AnalyzeTrees(
+        PlannedStep step, HostCommand command, ProgramSet programs = ProgramSet.Containers, bool quotesExpressions = false)
     {
         var directory = step.WorkingDirectory == DefaultDirectory ? PathPatternReader.StartDirectory : step.WorkingDirectory;
         var effects = command.GetEffects(new(directory, step.Become)
         {
             ReadsTrees = true,
-            Level = Math.Max(level, FormatFeature.Containers),
+            Programs = programs,
             QuotesExpressions = quotesExpressions,
         });
         return effects with { Operations = ExpandedChangeItems.JoinNewDirectories(effects.Operations) };

@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Hosts.Commands;
 
 /// <summary>Puts the listings of a command's calls in order, and finds those that an earlier part of the command can disturb.</summary>
-internal sealed class MatchCollector(HostCommand command, int level, bool isInner)
+internal sealed class MatchCollector(HostCommand command, ProgramSet programs, bool isInner)
 {
     // The script that a host receives must fit in one environment variable.
     private const int MaxScriptLength = 16 * 1024;
@@ -21,8 +21,8 @@ internal sealed class MatchCollector(HostCommand command, int level, bool isInne
     private bool _hasOtherChanges;
     private bool _hasUnreadableShell;
 
-    public static ProbedCommand Collect(HostCommand command, int level) =>
-        new MatchCollector(command, level, isInner: false).ReadStatements();
+    public static ProbedCommand Collect(HostCommand command, ProgramSet programs) =>
+        new MatchCollector(command, programs, isInner: false).ReadStatements();
 
     /// <summary>Other options can turn off wildcards.</summary>
     private static bool IsHarmlessSet(UnexpandedCommand set) =>
@@ -91,7 +91,7 @@ internal sealed class MatchCollector(HostCommand command, int level, bool isInne
     {
         if (!isInner && call is { Variables: [], InnerScript: { } script })
             return TryAddInnerListings(HostCommand.Read(script, []), CreateSite(statement, call));
-        var program = HostPrograms.Find(call, level);
+        var program = HostPrograms.Find(call, programs);
         if (program?.ReadImpact(call) is { } impact)
         {
             _impacts.Add(impact);
@@ -103,7 +103,7 @@ internal sealed class MatchCollector(HostCommand command, int level, bool isInne
             return false;
         if (listing.ListsProducer)
             call = call.Producer!.SkipEnvironment()!;
-        Add(listing with { Site = CreateSite(statement, call), Level = program!.GetLevel(call) });
+        Add(listing with { Site = CreateSite(statement, call), Programs = program!.GetSet(call) });
         _impacts.AddRange(listing.Impacts);
         return true;
     }
@@ -112,7 +112,7 @@ internal sealed class MatchCollector(HostCommand command, int level, bool isInne
     private bool TryAddInnerListings(HostCommand script, ProbeSite site)
     {
         _hasUnreadableShell |= script.UnsupportedSyntax is not null;
-        var inner = new MatchCollector(script, level, isInner: true).ReadStatements();
+        var inner = new MatchCollector(script, programs, isInner: true).ReadStatements();
         if (inner.SwitchesUser)
             return false;
         var statements = script.Statements.SkipWhile(statement => statement.FirstWord == "cd").ToList();

@@ -3,7 +3,6 @@ using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Programs;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Commands;
@@ -15,8 +14,8 @@ internal sealed record OperationContext(string? Directory, string? Account)
     /// <inheritdoc cref="OperationScope.ReadsTrees"/>
     public bool ReadsTrees { get; init; }
 
-    /// <summary>The <see cref="IHostProgram.Level"/> of the newest programs to read.</summary>
-    public int Level { get; init; } = FormatFeature.Containers;
+    /// <summary>The programs to read.</summary>
+    public ProgramSet Programs { get; init; } = ProgramSet.Containers;
 
     /// <summary>The number of <c>sh -c</c> calls around the command.</summary>
     public int Depth { get; init; }
@@ -46,7 +45,7 @@ internal sealed class OperationCollector
     private OperationContext _context;
     private string? _problem;
     private string? _previewProblem;
-    private int _level;
+    private ProgramSet _programs;
     private bool _hasTested;
     private bool _canSkipOperations;
     private bool _isAtStart = true;
@@ -66,7 +65,7 @@ internal sealed class OperationCollector
         var collector = new OperationCollector(command, context);
         var effects = collector.ReadStatements();
 
-        // Release 1.0.0 can run a step without containers, and must get the same result.
+        // A variable that names a version is harmless only in a command with containers.
         if (!collector.HasContainers && FindUnsupported(command, allowsVersions: false) is { } after)
             return HostCommandEffects.ForProblem($"it uses {after}");
         return effects;
@@ -110,7 +109,7 @@ internal sealed class OperationCollector
 
         if (_operations.Find(operation => operation is { Kind: HostOperationKind.Write, Content: null }) is { } write)
             _previewProblem ??= $"the new content of {write.Target} is known only at run time";
-        return new([.. _operations], _problem, _problem ?? _previewProblem) { CanSkipOperations = _canSkipOperations, Level = _level };
+        return new([.. _operations], _problem, _problem ?? _previewProblem) { CanSkipOperations = _canSkipOperations, Programs = _programs };
     }
 
     private void CheckPosition(ShellStatement statement, IEnumerable<ShellStatement> later)
@@ -189,23 +188,25 @@ internal sealed class OperationCollector
         _operations.AddRange(inner.Operations.Select(operation => operation with { IsLeadingStop = operation.IsLeadingStop && _isAtStart }));
         _isAtStart = false;
         _canSkipOperations |= inner.CanSkipOperations;
-        _level = Math.Max(_level, inner.Level);
+        Require(inner.Programs);
         _problem ??= inner.Problem;
         _previewProblem ??= inner.PreviewProblem;
     }
 
     private void ReadChange(ProgramCall call, OperationScope scope)
     {
-        var program = HostPrograms.Find(call, _context.Level);
-        if (program is null || program.GetUndoLevel(call) > _context.Level)
+        var program = HostPrograms.Find(call);
+        if (program is null || program.GetUndoSet(call) > _context.Programs)
             throw CreateUnknownCallError(call.Program);
         var operations = program.ReadOperations(call, scope) ?? throw CreateUnknownCallError(call.Program);
-        _level = Math.Max(_level, program.GetUndoLevel(call));
+        Require(program.GetUndoSet(call));
         foreach (var operation in operations.ToList())
             Add(operation, call.Account ?? _context.Account);
         if (call.Arguments.Any(word => word.Value.IsPattern && !scope.IsUsedAsPath(word)))
             throw new UnsupportedShellException($"a wildcard or ~ in an argument of {call.Program} that is not a path");
     }
+
+    private void Require(ProgramSet programs) => _programs = programs > _programs ? programs : _programs;
 
     private void EnterDirectory(ShellStatement statement, ProgramCall call, OperationScope scope)
     {

@@ -72,8 +72,8 @@ public sealed record ProbeCall(
     /// <summary>Whether the list is also compared before the first change of its run, because others can change it at any time.</summary>
     public bool IsCheckedBeforeRun { get; init; }
 
-    /// <inheritdoc cref="IHostProgram.Level"/>
-    internal int Level { get; init; }
+    /// <inheritdoc cref="IHostProgram.GetSet"/>
+    internal ProgramSet Programs { get; init; }
 
     internal bool UsesDocker { get; init; }
 
@@ -82,11 +82,8 @@ public sealed record ProbeCall(
 
     public bool IsSignal => Impacts is [{ Kind: HostImpacts.Signal }];
 
-    /// <summary>The value of <c>$mode</c> in the script. It is no argument, because those must stay as release 1.0.0 sends them.</summary>
+    /// <summary>The value of <c>$mode</c> in the script.</summary>
     internal string? Mode { get; init; }
-
-    /// <summary>The arguments after <see cref="Arguments"/> that the scripts of release 1.2.0 and earlier do not get.</summary>
-    internal ImmutableArray<HostWord> AddedArguments { get; init; } = [];
 
     /// <summary>The name of a script that <see cref="Script"/> needs, or null.</summary>
     internal string? SharedScript { get; init; }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Scripts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -16,7 +17,7 @@ internal static class FileCopyScript
             ? FormatUpload(file, shouldVerify: call.Host!.Certificate)
             : FormattableString.Invariant($"max_bytes={FileCopy.MaxBytes}\ndownload");
         var guard = CredentialGuardScript.Format(copy, ShellQuoting.QuoteAlways(copy.Path));
-        var script = $"{guard}{call.Scripts.Load("mounts", "copy")}path={ShellQuoting.QuoteAlways(copy.Path)} {request}";
+        var script = $"{guard}{HostScriptLibrary.Load("mounts", "copy")}path={ShellQuoting.QuoteAlways(copy.Path)} {request}";
         return call with { Command = new() { Argv = [script], Shell = true }, ReadsInput = copy.Upload is not null };
     }
 

@@ -15,21 +15,20 @@ public static class FileEditScript
     /// <summary>The exit code if the step's user cannot open the file.</summary>
     public const int DeniedExitCode = 77;
 
-    public static StepCommand Build(FileEditCommand edit, HostScriptVersion? version = null)
+    public static StepCommand Build(FileEditCommand edit)
     {
-        version ??= HostScriptVersion.Current;
         var script = string.Create(CultureInfo.InvariantCulture, $"""
             subject_kind={edit.Kind.ToWireName()} subject={ShellQuoting.QuoteAlways(edit.Path)} label={ShellQuoting.QuoteAlways(edit.Subject)}
             max_bytes={MaxFileBytes} unchanged_code={UnchangedExitCode} denied_code={DeniedExitCode}
-            {(edit.Action == FileEditAction.Open ? version.Load("files", "text", "open", "access-files") + "main" : BuildChange(edit, version))}
+            {(edit.Action == FileEditAction.Open ? HostScriptLibrary.Load("files", "text", "open", "access-files") + "main" : BuildChange(edit))}
             """);
         return new() { Argv = [script], Shell = true };
     }
 
-    private static string BuildChange(FileEditCommand edit, HostScriptVersion version)
+    private static string BuildChange(FileEditCommand edit)
     {
         var script = new StringBuilder($"opened_version={edit.Version} opened_source={ShellQuoting.QuoteAlways(edit.Source ?? "")}\n");
-        script.Append(version.Load("files", "text", "mounts", "edit"));
+        script.Append(HostScriptLibrary.Load("files", "text", "mounts", "edit"));
         var patch = FilePatch.Parse(edit.Patch)!;
         AppendFunction(script, "patch_lines", patch, edit.IsLatin1);
         if (edit.Action == FileEditAction.Revert)

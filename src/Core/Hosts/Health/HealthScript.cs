@@ -54,15 +54,15 @@ public static class HealthScript
         step is { OnUnhealthy: not null } or { HostChange.HasContainers: true, Rollback.Automatic: true, IsDryRun: false };
 
     /// <summary>Returns the functions of the <c>health</c> request. They must follow those for containers.</summary>
-    internal static string LoadRequest(PlannedStep step, HostScriptVersion version) => version.Load("health")
-        + (step.HostChange!.HasContainers ? LoadJudge(step, version) : "") + (step.OnUnhealthy is null ? "defers_health=\n" : "");
+    internal static string LoadRequest(PlannedStep step) => HostScriptLibrary.Load("health")
+        + (step.HostChange!.HasContainers ? LoadJudge(step) : "") + (step.OnUnhealthy is null ? "defers_health=\n" : "");
 
     /// <summary>Returns the code that makes <c>up</c> wait by the same rules, or an empty string.</summary>
-    internal static string LoadWait(PlannedStep step, HostScriptVersion version) =>
-        step.OnUnhealthy is not null ? LoadJudge(step, version) + "await_health() { await_release \"$@\"; }\n" : "";
+    internal static string LoadWait(PlannedStep step) =>
+        step.OnUnhealthy is not null ? LoadJudge(step) + "await_health() { await_release \"$@\"; }\n" : "";
 
-    private static string LoadJudge(PlannedStep step, HostScriptVersion version) =>
-        FormattableString.Invariant($"health_grace={GetGraceSeconds(step)}\n") + version.Load("containers-health");
+    private static string LoadJudge(PlannedStep step) =>
+        FormattableString.Invariant($"health_grace={GetGraceSeconds(step)}\n") + HostScriptLibrary.Load("containers-health");
 
     private static int FindTypedText(string script)
     {

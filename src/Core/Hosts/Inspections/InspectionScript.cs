@@ -2,7 +2,6 @@ using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Scripts;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -12,15 +11,15 @@ namespace Cavra.Actors.Hosts.Inspections;
 public static class InspectionScript
 {
     /// <param name="step">The change to inspect.</param>
-    public static PlannedStep CreateStep(PlannedStep step, PlannedHost host, HostScriptVersion? version = null)
+    public static PlannedStep CreateStep(PlannedStep step, PlannedHost host)
     {
-        version ??= HostScriptVersion.Current;
         var library = FormattableString.Invariant($"login={Quote(host.User)} max_bytes={HostPaths.MaxSavedBytes} max_items={HostPaths.MaxItems}\n");
+        var requests = step.TestsHost ? "run_key=test\n" + HostScriptLibrary.Load("journal", "host-test") : FormatRequests(step, host);
         var script = $$"""
-            library={{Quote(library + version.Load("files", "units", "protection"))}}
+            library={{Quote(library + HostScriptLibrary.Load("files", "units", "protection"))}}
             method={{host.BecomeMethod.ToWireName()}} has_password={{(host.SudoCredential is null ? "" : "yes")}}
             eval "$library"
-            {{version.Load("inspection")}}{{(step.TestsHost ? "run_key=test\n" + version.Load("journal", "host-test") : FormatRequests(step, host, version))}}
+            {{HostScriptLibrary.Load("inspection")}}{{requests}}
             main 2>/dev/null
             say end
             """;
@@ -46,15 +45,15 @@ public static class InspectionScript
 
     private static string Quote(string text) => ShellQuoting.QuoteAlways(text);
 
-    private static string FormatRequests(PlannedStep step, PlannedHost host, HostScriptVersion version) => $$"""
-        {{FormatScriptReader(step.Inspection!, host, version)}}ask_sudo() {
+    private static string FormatRequests(PlannedStep step, PlannedHost host) => $$"""
+        {{FormatScriptReader(step.Inspection!, host)}}ask_sudo() {
         {{string.Concat(SudoCall.List(step, host).Select(FormatCall))}}:
         }
         describe_change() {
-        {{FormatDiff(step.Inspection!, host, version)}}:
+        {{FormatDiff(step.Inspection!, host)}}:
         }
         check_change() {
-        {{FormatSearches(step.Inspection!, host, version)}}{{FormatUndoCheck(step, host, version)}}{{FormatHostChecks(step, host, version)}}:
+        {{FormatSearches(step.Inspection!, host)}}{{FormatUndoCheck(step, host)}}{{FormatHostChecks(step, host)}}:
         }
         """;
 
@@ -64,23 +63,23 @@ public static class InspectionScript
         return FormattableString.Invariant($"check_command {position} {Quote(call.Account)} {(call.IsExact ? "exact" : "program")} {words}\n");
     }
 
-    private static string FormatDiff(PlannedInspection inspection, PlannedHost host, HostScriptVersion version)
+    private static string FormatDiff(PlannedInspection inspection, PlannedHost host)
     {
         if (inspection.Items.IsEmpty)
             return "";
         var items = inspection.Items.Select(
             item => item.Action == DiffOperations.MatchAction ? $"match_item {Quote(item.Target)}\n" : $"item {HostChangeItems.FormatItem(item)}\n");
-        var program = $"{version.Load("patterns", "inspect", "mounts", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
+        var program = FormatFileReader(items);
         var reader = Quote(inspection.Accounts.FirstOrDefault(host.User));
         return $"diff_program={Quote(program)}\nrun_as {reader} \"$diff_program\" || run_as \"$login\" \"$diff_program\"\n";
     }
 
-    private static string FormatScriptReader(PlannedInspection inspection, PlannedHost host, HostScriptVersion version)
+    private static string FormatScriptReader(PlannedInspection inspection, PlannedHost host)
     {
         if (inspection.Scripts.IsDefault || !inspection.Scripts.Any(script => script.IsRead))
             return "";
         var items = inspection.Scripts.Where(script => script.IsRead).Select(script => $"script_item {Quote(script.Path)}\n");
-        var program = $"{version.Load("patterns", "inspect", "mounts", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
+        var program = FormatFileReader(items);
         return $$"""
             read_scripts() {
             script_program={{Quote(program)}}
@@ -90,14 +89,17 @@ public static class InspectionScript
             """;
     }
 
-    private static string FormatSearches(PlannedInspection inspection, PlannedHost host, HostScriptVersion version)
+    private static string FormatFileReader(IEnumerable<string> items) =>
+        $"{HostScriptLibrary.Load("patterns", "inspect", "mounts", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
+
+    private static string FormatSearches(PlannedInspection inspection, PlannedHost host)
     {
         if (inspection.Searches.IsDefault)
             return "";
         var program = $"""
             credentials={Quote(CredentialPathExpression.FromPatterns(inspection.CredentialFiles))}
             public={Quote(CredentialPathExpression.Public)}
-            {version.Load("inspection-read")}{string.Concat(inspection.Searches.Select(FormatSearch))}say searched
+            {HostScriptLibrary.Load("inspection-read")}{string.Concat(inspection.Searches.Select(FormatSearch))}say searched
             """;
         var accounts = inspection.Accounts.DefaultIfEmpty(host.User);
         return $"search_program={Quote(program)}\n" + string.Concat(accounts.Select(FormatCheck));
@@ -108,40 +110,39 @@ public static class InspectionScript
             : $"check_as {Quote(account)} \"$search_program\"\n";
     }
 
-    private static string FormatUndoCheck(PlannedStep step, PlannedHost host, HostScriptVersion version)
+    private static string FormatUndoCheck(PlannedStep step, PlannedHost host)
     {
         if (step is not { Inspection.ChecksUndo: true, HostChange: { } change })
             return "";
         var account = Quote(change.Account ?? host.User);
-        var offers = version.Supports(FormatFeature.OfferedUndo) ? "; /^offered/p" : "";
         // The reason may name the files that the requester has typed, but not those that a pattern finds.
         var program = $$"""
             run_key=inspection login={{account}}
-            {{HostChangeScript.FormatSaveOptions(step, version)}}{{version.Load("journal", "items", "save")}}{{version.Trees}}
-            {{version.Load("check", "inspection-check")}}{{(step.Guard is null ? "" : version.GuardedProtection)}}
-            {{HostChangeScript.FormatItems(step, host, version)}}
+            {{HostChangeScript.FormatSaveOptions(step)}}{{HostScriptLibrary.Load("journal", "items", "save")}}{{HostScriptLibrary.Trees}}
+            {{HostScriptLibrary.Load("check", "inspection-check")}}{{(step.Guard is null ? "" : HostScriptLibrary.GuardedProtection)}}
+            {{HostChangeScript.FormatItems(step, host)}}
             check_store
-            (check "$hints") | sed -n 's/^error/unsaved/p{{offers}}'
+            (check "$hints") | sed -n 's/^error/unsaved/p; /^offered/p'
             """;
         return $"check_as {account} {Quote(program)}\n";
     }
 
-    private static string FormatMirror(MirrorCall call, int position, PlannedHost host, HostScriptVersion version)
+    private static string FormatMirror(MirrorCall call, int position, PlannedHost host)
     {
         var arguments = string.Join(' ', call.Arguments.Prepend(call.Directory ?? ".").Select(Quote));
-        var program = FormattableString.Invariant($"{version.Load("inspection-mirror")}list_deletions {position} {arguments}");
+        var program = FormattableString.Invariant($"{HostScriptLibrary.Load("inspection-mirror")}list_deletions {position} {arguments}");
         return $"run_as {Quote(call.Account ?? host.User)} {Quote(program)}\n";
     }
 
-    private static string FormatHostChecks(PlannedStep step, PlannedHost host, HostScriptVersion version)
+    private static string FormatHostChecks(PlannedStep step, PlannedHost host)
     {
-        var functions = "run_key=inspection\n" + version.Load("journal", "inspection-check");
+        var functions = "run_key=inspection\n" + HostScriptLibrary.Load("journal", "inspection-check");
         var accounts = step.Inspection!.Accounts.Add(host.User);
         var script = "";
         if (step.Guard is { IsOptional: false } && accounts.Contains("root"))
             script += $"run_as root {Quote(functions + "check_guard")} || say unguarded \"$method allows $login no shell as root\"\n";
         if (!step.Inspection.Mirrors.IsDefault)
-            script += string.Concat(step.Inspection.Mirrors.Select((call, position) => FormatMirror(call, position, host, version)));
+            script += string.Concat(step.Inspection.Mirrors.Select((call, position) => FormatMirror(call, position, host)));
         if (step.Copy is { Upload: { } file } copy && accounts.Contains(step.Become ?? host.User))
         {
             var call = FormattableString.Invariant($"check_upload {Quote(copy.Path)} {file.Size}");

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Programs;
-using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.Hosts.Inspections;
 
@@ -150,7 +149,7 @@ internal static class ScriptUseReader
     private static IEnumerable<ScriptUse> ReadOtherProgram(string name, ProgramCall call)
     {
         var entersContainer = name == "docker" && call.Arguments.Any(word => word.Literal is "exec" or "run");
-        if (!entersContainer && (FileTools.Contains(name) || HostPrograms.Find(call, FormatLevel.Newest) is not null))
+        if (!entersContainer && (FileTools.Contains(name) || HostPrograms.Find(call) is not null))
             return [];
         foreach (var (index, word) in call.Arguments.Index())
         {

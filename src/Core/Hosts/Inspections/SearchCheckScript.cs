@@ -20,7 +20,7 @@ internal static class SearchCheckScript
         var program = $"""
             credentials={Quote(CredentialPathExpression.ForStep(call.Step))}
             public={Quote(CredentialPathExpression.Public)} masked={Quote(CredentialPathExpression.Masked)}
-            {HostScriptVersion.Current.Load("search-check")}{string.Concat(protection.Searches.Select(Format))}
+            {HostScriptLibrary.Load("search-check")}{string.Concat(protection.Searches.Select(Format))}
             """;
         return $"( eval {Quote("set +efu\n" + program)} ) 4>&2 2>/dev/null </dev/null || exit\n";
     }

@@ -26,13 +26,13 @@ public static class ContainerItems
     internal static string FormatCall(HostChangeItem item) => $"container_item {ShellQuoting.QuoteAlways(item.Target)} {item.Source}";
 
     /// <summary>Returns the functions that read Docker's state. The wait for health must end before the call that waits.</summary>
-    internal static string LoadLibrary(HostScriptVersion version, int timeoutSeconds = int.MaxValue) =>
+    internal static string LoadLibrary(int timeoutSeconds = int.MaxValue) =>
         FormattableString.Invariant($"health_timeout={Math.Min(timeoutSeconds / 2, HealthTimeoutSeconds)}\n")
-        + version.Load("containers");
+        + HostScriptLibrary.Load("containers");
 
-    internal static string LoadSave(HostScriptVersion version) => LoadLibrary(version) + version.Load("containers-save");
+    internal static string LoadSave() => LoadLibrary() + HostScriptLibrary.Load("containers-save");
 
-    internal static string LoadRestore(HostScriptVersion version) => version.Load("containers-restore");
+    internal static string LoadRestore() => HostScriptLibrary.Load("containers-restore");
 
     private static bool AddsSettings(string[] project) =>
         project.Skip(1).Any(word => !word.StartsWith('-')) || project.Count(word => word.StartsWith("--file=", StringComparison.Ordinal)) > 1;

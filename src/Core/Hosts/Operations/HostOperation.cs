@@ -1,6 +1,7 @@
 using Cavra.Actors.Hosts.Checkouts;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Paths;
+using Cavra.Actors.Hosts.Programs;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Operations;
@@ -101,8 +102,8 @@ public sealed record HostCommandEffects(ImmutableArray<HostOperation> Operations
     /// <summary>Whether the command can succeed without having tried every operation.</summary>
     public bool CanSkipOperations { get; init; }
 
-    /// <summary>The <see cref="Programs.IHostProgram.Level"/> of the command's newest program.</summary>
-    public int Level { get; init; }
+    /// <summary>The smallest set that can undo every call.</summary>
+    internal ProgramSet Programs { get; init; }
 
     public bool IsExpandedOnHost => Operations.Any(operation => operation.IsExpandedOnHost);
 

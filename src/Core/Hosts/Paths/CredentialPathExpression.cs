@@ -1,4 +1,3 @@
-using Cavra.Actors.Hosts.Scripts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Paths;
@@ -10,7 +9,7 @@ internal static class CredentialPathExpression
 
     private static readonly ImmutableArray<string> ShippedPatterns =
     [
-        .. EmbeddedShellScript.ReadText("policies/credential-files.yaml").Split('\n')
+        .. EmbeddedText.Read("policies/credential-files.yaml").Split('\n')
             .Where(line => line.StartsWith(ItemPrefix, StringComparison.Ordinal))
             .Select(line => line[ItemPrefix.Length..].Trim('"')),
     ];

@@ -7,7 +7,6 @@ using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Hosts.Scripts;
 using Cavra.Actors.Hosts.TrailingReads;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -27,18 +26,17 @@ public static class ProbeScript
         step.HostChange?.Probe is { } probe && HostCommandAnalyzer.ReadMatches(probe).Calls.Any(call => call.IsCheckedBeforeRun);
 
     /// <summary>Creates the SSH step that lists the matches. It gets none of the step's credentials.</summary>
-    public static PlannedStep CreateListStep(PlannedStep step, HostScriptVersion? version = null)
+    public static PlannedStep CreateListStep(PlannedStep step)
     {
-        version ??= HostScriptVersion.Current;
         var probe = step.HostChange!.Probe!;
         var calls = HostCommandAnalyzer.ReadMatches(probe).Calls;
-        var script = new StringBuilder("set +eux\nexec 2>/dev/null\n").Append(FormatLibrary(calls, step, version));
+        var script = new StringBuilder("set +eux\nexec 2>/dev/null\n").Append(FormatLibrary(calls, step));
         foreach (var (index, call) in calls.Index())
         {
             // Asking first keeps a refused shell out of the host's security log.
             var check = call.Site.BecomeProgram == "sudo" ? $"sudo -n -l -u {call.Site.Account} /bin/sh >/dev/null && " : "";
             script.Append(CultureInfo.InvariantCulture, $"printf 'call\\t{index}\\n'\n");
-            script.Append(CultureInfo.InvariantCulture, $"({call.Site.EnterDirectory}{check}{FormatCall(index, call, "list", version)}) && echo listed\n");
+            script.Append(CultureInfo.InvariantCulture, $"({call.Site.EnterDirectory}{check}{FormatCall(index, call, "list")}) && echo listed\n");
         }
 
         var listing = step with { Become = probe.Become, Credentials = [], Outputs = default, Expect = new(0, null) };
@@ -46,39 +44,37 @@ public static class ProbeScript
     }
 
     /// <summary>Creates the step whose limited calls go to Cavra's functions. The rest of its command is unchanged.</summary>
-    public static PlannedStep CreateLimitedStep(PlannedStep step, HostScriptVersion? version = null)
+    public static PlannedStep CreateLimitedStep(PlannedStep step)
     {
-        version ??= HostScriptVersion.Current;
         var command = HostCommandAnalyzer.ReadMatches(step.HostChange!.Probe!);
         var limited = command.Calls.Index().Where(entry => entry.Item.Enforcement == MatchEnforcement.Limited).ToList();
-        var functions = new StringBuilder(FormatLibrary(limited.Select(entry => entry.Item), step, version));
+        var functions = new StringBuilder(FormatLibrary(limited.Select(entry => entry.Item), step));
         var text = command.Text;
         foreach (var (index, call) in limited.OrderByDescending(entry => entry.Item.Site.Start))
         {
             functions.Append(CultureInfo.InvariantCulture,
-                $"cavra_call_{index}() (set +x; if cavra_is_limited {index}; then {FormatCall(index, call, "limit", version)}; else \"$@\"; fi)\n");
+                $"cavra_call_{index}() (set +x; if cavra_is_limited {index}; then {FormatCall(index, call, "limit")}; else \"$@\"; fi)\n");
             text = text.Insert(call.Site.Start!.Value, FormattableString.Invariant($"cavra_call_{index} "));
         }
 
-        text = PullCheckScript.AddChecks(text, version, script => ValueReportScript.AddReports(step, ProgressMarkScript.AddMarks(step, script)));
+        text = PullCheckScript.AddChecks(text, script => ValueReportScript.AddReports(step, ProgressMarkScript.AddMarks(step, script)));
         return ReplaceCommand(step, functions.Append(PromptHooks.AddCalls(step, text)).ToString());
     }
 
-    private static string FormatLibrary(IEnumerable<ProbeCall> calls, PlannedStep step, HostScriptVersion version)
+    private static string FormatLibrary(IEnumerable<ProbeCall> calls, PlannedStep step)
     {
         var shared = calls.Select(call => call.SharedScript).OfType<string>();
         var names = calls.Select(call => call.Script).Concat(shared).Prepend("probe").Distinct(StringComparer.Ordinal);
-        var library = FormattableString.Invariant($"max_entries={MatchList.MaxEntries}\n") + version.Load(names);
+        var library = FormattableString.Invariant($"max_entries={MatchList.MaxEntries}\n") + HostScriptLibrary.Load(names);
         if (calls.Any(call => call.UsesDocker))
-            library += ContainerItems.LoadLibrary(version, step.TimeoutSeconds) + HealthScript.LoadWait(step, version);
-        return $"cavra_library={ShellQuoting.QuoteAlways(library)}\n{version.Load("probe-send")}";
+            library += ContainerItems.LoadLibrary(step.TimeoutSeconds) + HealthScript.LoadWait(step);
+        return $"cavra_library={ShellQuoting.QuoteAlways(library)}\n{HostScriptLibrary.Load("probe-send")}";
     }
 
-    private static string FormatCall(int index, ProbeCall call, string verb, HostScriptVersion version)
+    private static string FormatCall(int index, ProbeCall call, string verb)
     {
-        var arguments = version.Supports(FormatFeature.AddedProbeArguments) ? call.Arguments.AddRange(call.AddedArguments) : call.Arguments;
-        var line = string.Join(' ', arguments.Select(word => word.Code).Prepend($"{verb}_{call.Function}"));
-        if (version.Supports(FormatFeature.ProbeModes) && call.Mode is { } mode)
+        var line = string.Join(' ', call.Arguments.Select(word => word.Code).Prepend($"{verb}_{call.Function}"));
+        if (call.Mode is { } mode)
             line = $"with_mode {ShellQuoting.QuoteAlways(mode)} {line}";
         // Variables can make a program run other code, so they are passed on only after the approval.
         var options = call.Site.KeepsEnvironment && verb == "limit" ? "-n -E" : "-n";

@@ -45,7 +45,7 @@ internal sealed class ArchiveProgram : IHostProgram
 
     public ProbeCall? ReadMatches(ProgramCall call)
     {
-        // Released workers do not list a call such as `tar xfC FILE DIRECTORY`.
+        // Listing a call such as `tar xfC FILE DIRECTORY` would renumber the calls of stored plans.
         var isBundleListed = call.Arguments is [{ Literal: { } letters }, ..] && !letters.Contains('C', StringComparison.Ordinal);
         var words = isBundleListed ? SplitBundledOptions(call) : call.Arguments;
         if (!call.IsPlain || Tables[call.Program].ParseForMatches(words) is not { } arguments)

@@ -1,7 +1,6 @@
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Programs;
@@ -15,7 +14,7 @@ internal sealed class DockerProgram : IHostProgram
 
     public IEnumerable<string> Names => ["docker"];
 
-    public int Level => FormatFeature.Containers;
+    public ProgramSet GetSet(ProgramCall call) => ProgramSet.Containers;
 
     public static HostOperation CreateProjectOperation(ComposeCall call, string directory) =>
         CreateOperation($"compose {call.Project}".TrimEnd() + $" in {directory}", call.Verb);

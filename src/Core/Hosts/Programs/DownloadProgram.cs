@@ -1,7 +1,6 @@
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
-using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.Hosts.Programs;
 
@@ -21,7 +20,7 @@ internal sealed class DownloadProgram : IHostProgram
 
     public IEnumerable<string> Names => ["curl", "wget"];
 
-    public int Level => FormatFeature.Downloads;
+    public ProgramSet GetSet(ProgramCall call) => ProgramSet.Deployments;
 
     public bool IsUndoExpected(ProgramCall call) =>
         call.Arguments.Any(word => NamesOutput(word.Start, call.Program == "curl" ? 'o' : 'O')) && !call.Arguments.Any(IsDiscard);

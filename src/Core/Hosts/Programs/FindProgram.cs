@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis.Spelling;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Programs;
@@ -95,7 +94,7 @@ internal sealed class FindProgram : IHostProgram
         if (words is not [var name, .. var arguments])
             return CreateEstimate(search, "run a command on");
         var inner = new ProgramCall(HostWord.FromText(name), [.. arguments.Select(HostWord.FromText)]);
-        var program = HostPrograms.Find(inner, FormatFeature.HostProbes) as FileProgram;
+        var program = HostPrograms.Find(inner) as FileProgram;
         if (program is RemoveProgram && program.ParseForMatches(inner) is { Operands: [{ Literal: "{}" }] } removal && !removal.Has("d", "--dir"))
         {
             var scan = removal.IsRecursive ? "found-trees" : "found-files";

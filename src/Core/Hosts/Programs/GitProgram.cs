@@ -2,7 +2,6 @@ using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts.Checkouts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Programs;
@@ -27,14 +26,12 @@ internal sealed class GitProgram : IHostProgram
 
     public IEnumerable<string> Names => ["git"];
 
-    public int Level => FormatFeature.GitCheckouts;
+    public ProgramSet GetSet(ProgramCall call) => Split(call) is { ResetsOrUsesSubmodules: true } ? ProgramSet.GitResets : ProgramSet.Deployments;
 
-    public int GetLevel(ProgramCall call) => Split(call) is { ResetsOrUsesSubmodules: true } ? FormatFeature.GitResetsAndSubmodules : Level;
-
-    public int GetUndoLevel(ProgramCall call)
+    public ProgramSet GetUndoSet(ProgramCall call)
     {
         var arguments = Split(call) is { } git ? Tables[git.Verb].ParseForMatches(git.Words) : null;
-        return arguments is not null && Discards(arguments) ? FormatFeature.UndoOfDiscardedGitChanges : GetLevel(call);
+        return arguments is not null && Discards(arguments) ? ProgramSet.GitResets : GetSet(call);
     }
 
     public bool IsUndoExpected(ProgramCall call) => Split(call) is { Verb: not "fetch" };
@@ -138,9 +135,8 @@ internal sealed class GitProgram : IHostProgram
     {
         var branch = FindSwitchedBranch(earlier);
         var needsCurrentBranch = arguments.Operands.Length < 2 && branch.Length == 0;
-        return CreateCall("pull", git, branch, GetOperand(arguments, 0), GetOperand(arguments, 1)) with
+        return CreateCall("pull", git, branch, GetOperand(arguments, 0), GetOperand(arguments, 1), ReadPullMode(arguments)) with
         {
-            AddedArguments = [HostWord.FromText(ReadPullMode(arguments))],
             DependsOn = needsCurrentBranch ? HostImpacts.Checkout : HostImpacts.None,
         };
     }
@@ -155,8 +151,7 @@ internal sealed class GitProgram : IHostProgram
         var mayNameRemoteBranch = revision.Contains('/', StringComparison.Ordinal) || revision == "FETCH_HEAD" || IsUpstream(revision);
         var dependencies = mayNameRemoteBranch && !namesFetchedBranch ? HostImpacts.Checkout | HostImpacts.Fetch : HostImpacts.Checkout;
         var fetchedNames = string.Join(' ', (fetch?.Operands ?? []).Skip(1).Select(word => word.Text));
-        var probe = CreateCall("checkout", git, revision, remote, git.Verb, discards);
-        return probe with { AddedArguments = [HostWord.FromText(fetchedNames)], DependsOn = dependencies };
+        return CreateCall("checkout", git, revision, remote, git.Verb, discards, fetchedNames) with { DependsOn = dependencies };
     }
 
     private static ProbeCall CreateCall(string function, GitCall git, params string[] arguments) =>

@@ -26,6 +26,6 @@ internal static class HostPrograms
         .SelectMany(program => program.Names.Select(name => KeyValuePair.Create(name, program)))
         .ToFrozenDictionary(StringComparer.Ordinal);
 
-    public static IHostProgram? Find(ProgramCall call, int level) =>
-        ProgramsByName.GetValueOrDefault(call.Program) is { } program && program.GetLevel(call) <= level ? program : null;
+    public static IHostProgram? Find(ProgramCall call, ProgramSet programs = ProgramSet.All) =>
+        ProgramsByName.GetValueOrDefault(call.Program) is { } program && program.GetSet(call) <= programs ? program : null;
 }

@@ -1,26 +1,22 @@
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.Hosts.Programs;
 
 /// <summary>Reads the calls of one family of programs. Register it in <see cref="HostPrograms"/>.</summary>
 /// <remarks>
-/// Workers read the plan's commands again, so a released reader must keep its results. The read-only proof has its own tables, so that a
-/// mistake here cannot make a change look like a read.
+/// Workers read the plan's commands again, so a reader must keep its results for stored plans. The read-only proof has its own tables, so that
+/// a mistake here cannot make a change look like a read.
 /// </remarks>
 internal interface IHostProgram
 {
     IEnumerable<string> Names { get; }
 
-    /// <summary>The first <see cref="FormatLevel"/> that reads the program. To the plans of earlier levels, it is unknown.</summary>
-    int Level => FormatFeature.HostProbes;
+    /// <summary>Returns the smallest set that knows the call.</summary>
+    ProgramSet GetSet(ProgramCall call) => ProgramSet.Basic;
 
-    /// <summary>Returns the first level that reads the call, which can be later than that of its program.</summary>
-    int GetLevel(ProgramCall call) => Level;
-
-    /// <summary>Returns the first level that can undo the call.</summary>
-    int GetUndoLevel(ProgramCall call) => GetLevel(call);
+    /// <summary>Returns the smallest set that can undo the call.</summary>
+    ProgramSet GetUndoSet(ProgramCall call) => GetSet(call);
 
     /// <summary>Returns every change that the call makes, for its diff and undo, or null if they are not known.</summary>
     /// <exception cref="CommandAnalysis.Proof.UnsupportedShellException">They are not known, for the reason in the message.</exception>

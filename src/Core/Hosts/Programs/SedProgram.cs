@@ -42,7 +42,6 @@ internal sealed class SedProgram() : FileProgram(Tables)
 
     protected override ProbeCall? ReadMatches(string program, ProgramArguments arguments)
     {
-        // Released workers check the short options first.
         List<HostWord> expressions = [.. arguments.GetValues("e").Concat(arguments.GetValues("--expression")).DefaultIfEmpty(arguments.Operands[0])];
         if (!IsInPlace(arguments) || expressions.Exists(word => word.Literal is null) || !OnlyEditsInput(expressions))
             return null;

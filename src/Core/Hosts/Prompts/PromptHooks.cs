@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Scripts;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
@@ -46,7 +47,7 @@ internal static class PromptHooks
         var saves = call.IsRollback ? "" : string.Join('\n', terminal.Saves);
         var hooks = $"""
             cavra_nonce=cavra{call.Nonce} cavra_previous={Quote(status ?? "0")} cavra_saves={Quote(saves)}
-            {call.Scripts.Load("prompt")}{FormatLogin(call.Step)}{FormatDirectory(call.Step)}{PromptScript.FormatState(received)}
+            {HostScriptLibrary.Load("prompt")}{FormatLogin(call.Step)}{FormatDirectory(call.Step)}{PromptScript.FormatState(received)}
             {(line.UsesSystemPath ? "PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin" : "")}
             """;
         return $"cavra_hooks={Quote(hooks)}; export cavra_hooks\n";

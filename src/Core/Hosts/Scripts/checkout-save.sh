@@ -3,7 +3,7 @@
 #
 # An entry's file `checkouts` has a line "TREE USER BRANCH COMMIT" for each working tree and submodule, and `branches` a line "TREE BRANCH COMMIT"
 # for each of its branches. For those that the step changed, `checkouts.after` adds "NEW_BRANCH NEW_COMMIT EARLIER_TIP_OF_NEW_BRANCH UMASK".
-# The tree on line N has the directory `local.N`, which release 1.2.0 did not write:
+# The tree on line N can have the directory `local.N`:
 #   before, after      Snapshots of the local files that git might replace, and of those that it has changed
 #   changed            The names of the latter
 #   targets            The commits that the step was expected to check out

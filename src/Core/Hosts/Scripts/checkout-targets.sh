@@ -181,7 +181,6 @@ save_head() {
   local_state=''
   [ -z "${is_check-}" ] || return 0
   if find_local_state; then return; fi
-  # Earlier releases must not find an entry that they would restore only in part.
   step_name=${step_name:-step.checkouts}
   say "$tree" "$tree_user" "$branch" "$commit" >>"$entry/checkouts" || fail "too little space in $base"
   read_git for-each-ref --format='%(refname:lstrip=2)%09%(objectname)' refs/heads/ |

@@ -71,7 +71,6 @@ container_item() {
     [ -w /var/run/docker.sock ] || docker version >/dev/null 2>&1 || refuse 'Docker does not answer this user'
     return
   fi
-  # Earlier releases must not find an entry that they would restore only in part.
   step_name=${step_name:-step.containers}
   [ -e "$entry/targets" ] || write_engine_state before
   if [ "$target" = images ]; then

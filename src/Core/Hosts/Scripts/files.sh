@@ -2,7 +2,7 @@
 # Functions that examine files on a host with GNU or BusyBox tools. They change nothing. HostChangeScript combines the files in this folder, and
 # HostReport reads their output: lines of tab-separated fields.
 #
-# Login certificates contain a hash of this code without its comment lines. See HostScriptVersion before you change it.
+# Login certificates contain a hash of this code without its comment lines. See HostScriptLibrary before you change it.
 
 set -fu
 host_locale=${LC_ALL:-${LC_CTYPE:-${LANG:-C}}}

@@ -61,7 +61,7 @@ read_record() {
   { IFS= read -r path && IFS= read -r saved_state && read -r saved_stamp && IFS= read -r saved_details; } <"$1" || fail "$1 is damaged"
 }
 
-# An entry that lacks a file's content has another name for `step`. Level 8 scripts would delete the only copy, and so cannot find the entry.
+# The file `step` has a suffix if the entry holds more than copies, or lacks a file's content (ADR 41).
 read_step() {
   local name
   for name in step step.uncopied step.containers step.checkouts step.local; do

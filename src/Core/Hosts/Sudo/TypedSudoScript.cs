@@ -16,13 +16,13 @@ public static partial class TypedSudoScript
     public static bool MentionsSudo(StepCommand? command) => command is { Edit: null } && command.Argv.Any(SudoRegex().IsMatch);
 
     /// <summary>Takes the password from descriptor 5, and closes that.</summary>
-    internal static string BuildStart(StepCommand command, HostScriptVersion scripts)
+    internal static string BuildStart(StepCommand command)
     {
         var seconds = command.Shell && BackgroundRegex().IsMatch(command.Argv[0]) ? BackgroundSeconds : 0;
         return string.Create(CultureInfo.InvariantCulture, $"""
-            cavra_wrapper={ShellQuoting.QuoteAlways(scripts.Load("sudo-wrapper"))}
-            cavra_askpass={ShellQuoting.QuoteAlways(scripts.Load("sudo-askpass"))}
-            {scripts.Load("private-directory", "typed-sudo")}cavra_start_answering {seconds}
+            cavra_wrapper={ShellQuoting.QuoteAlways(HostScriptLibrary.Load("sudo-wrapper"))}
+            cavra_askpass={ShellQuoting.QuoteAlways(HostScriptLibrary.Load("sudo-askpass"))}
+            {HostScriptLibrary.Load("private-directory", "typed-sudo")}cavra_start_answering {seconds}
             exec 5<&-
 
             """);

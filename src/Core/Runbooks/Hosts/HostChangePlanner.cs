@@ -3,8 +3,8 @@ using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Privacy;
+using Cavra.Actors.Hosts.Programs;
 using Cavra.Actors.Hosts.Terminals;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -27,12 +27,11 @@ internal sealed class HostChangePlanner(PlanningContext context)
         && AnalyzeForUndo(step, request) is { Problem: null, OnlyRunsReloads: false } effects
         && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
         && (!NeedsExplicitRollback(effects) || CanOfferUndo(step, effects, request))
-        && effects.Operations.SelectMany(HostChangeItems.ListSaved).All(item => LockoutGuardPlanner.IsKnownToCluster(item, request))
         && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
 
-    /// <summary>Such a command ran without a rollback in earlier releases. Unless its author asks for one, its undo is only offered.</summary>
+    /// <summary>Unless its author asks for a rollback, the undo of a download or a checkout is only offered.</summary>
     public static bool NeedsExplicitRollback(HostCommandEffects effects) =>
-        effects is { Level: >= FormatFeature.OfferedUndo, IsExpandedOnHost: true };
+        effects is { Programs: >= ProgramSet.Deployments, IsExpandedOnHost: true };
 
     /// <summary>Returns why a step on hosts cannot use <c>rollback: auto</c> without <c>files</c>, as a clause, or null.</summary>
     public static string? ExplainMissingRollback(PlannedStep step, PlanningRequest request)
@@ -55,15 +54,14 @@ internal sealed class HostChangePlanner(PlanningContext context)
 
     public PlannedStep AddHostChange(PlannedStep planned, RunbookStep step)
     {
-        planned = LockoutGuardPlanner.CheckUndoGuard(planned, _request);
+        planned = LockoutGuardPlanner.CheckUndoGuard(planned);
         if (!HostChangeSteps.IsAutomatic(step) || planned.Hosts.IsDefaultOrEmpty)
             return planned;
         if (planned.Undo is not null)
             return planned with { HostChange = new() { Account = planned.Become } };
 
         var effects = AnalyzeForChange(planned, step);
-        var canDefer = _request.Supports(FormatFeature.ChangesWithOutputs);
-        if (canDefer && planned is { Template.Command: not null, Guard: null } && step is { Files: [], Preview: null })
+        if (planned is { Template.Command: not null, Guard: null } && step is { Files: [], Preview: null })
             (planned, effects) = DeferToOutputs(planned, step, effects);
         var change = CreateChange(planned, step, effects) with
         {
@@ -87,13 +85,8 @@ internal sealed class HostChangePlanner(PlanningContext context)
         return LockoutGuardPlanner.AddGuard(planned, effects, _request);
     }
 
-    public static HostCommandEffects AnalyzeForUndo(PlannedStep step, PlanningRequest request)
-    {
-        var effects = HostPreviewRules.AnalyzeForUndo(step, request.Tools, request.ProgramLevel);
-        var hasUnknownContainers = !request.Supports(FormatFeature.Containers) && effects.Operations.Any(operation => operation.IsContainer);
-        var isTooNew = !request.Supports(FormatFeature.TreeUndo) || hasUnknownContainers;
-        return isTooNew ? HostPreviewRules.Analyze(step, request.Tools) : effects;
-    }
+    public static HostCommandEffects AnalyzeForUndo(PlannedStep step, PlanningRequest request) =>
+        HostPreviewRules.AnalyzeForUndo(step, request.Tools, ProgramSet.All);
 
     /// <summary>A lockout guard would reverse the change without a request.</summary>
     private static bool CanOfferUndo(PlannedStep step, HostCommandEffects effects, PlanningRequest request) =>

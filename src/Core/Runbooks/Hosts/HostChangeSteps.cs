@@ -15,8 +15,6 @@ internal static class HostChangeSteps
     /// <summary>A change to the login user's own keys needs root for its lockout guard.</summary>
     private static readonly string[] PrivilegeHints = ["sudo", "doas", ".ssh", "authorized_"];
 
-    public static FormatLevelRequirement AutomaticFormat { get; } = new(FormatFeature.AutomaticHostRollback, "'auto' on hosts");
-
     /// <summary>Returns whether the step has an automatic preview or rollback on hosts.</summary>
     public static bool IsAutomatic(RunbookStep step)
     {
@@ -37,8 +35,7 @@ internal static class HostChangeSteps
     public static bool HintsAtPrivileges(IEnumerable<string> texts) =>
         texts.Any(text => PrivilegeHints.Any(hint => text.Contains(hint, StringComparison.Ordinal)));
 
-    public static FormatLevelRequirement GetRequiredFormat(Runbook runbook) =>
-        runbook.EnumerateAllSteps().Any(entry => IsAutomatic(entry.Step)) ? AutomaticFormat : default;
+    public static FormatLevelRequirement GetRequiredFormat(Runbook runbook) => default;
 
     /// <summary>Returns the step so that it keeps its change if only a read at the end of its command fails.</summary>
     public static PlannedStep KeepAfterFailedRead(PlannedStep step)

@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -89,7 +88,6 @@ public static class HostFieldDefinitions
             {
                 Recheck = Compare(DescribeKeyChange),
                 IsInSummary = true,
-                MinFormatLevel = FormatFeature.HostCertificates,
                 Option = new(
                     "--certificate",
                     "Log in with short-lived SSH certificates instead of a saved key (see `cavra host ca`). Each certificate can run only the "
@@ -112,7 +110,6 @@ public static class HostFieldDefinitions
                     "key_exchange", "Comma-separated SSH key exchange algorithms to offer, such as curve25519-sha256 (default: OpenSSH's default list)",
                     SshKeyExchange.MaxLength, h => h.KeyExchange, (h, v) => h with { KeyExchange = v }) with
                 {
-                    MinFormatLevel = FormatFeature.KeyExchangeOption,
                     Validate = h => h.KeyExchange is { } algorithms ? [SshKeyExchange.Validate(algorithms)] : [],
                     Option = new(
                         "--key-exchange",
@@ -130,7 +127,6 @@ public static class HostFieldDefinitions
                 Recheck = MustMatch(use => use.Host.LoginProfile, isUsed: use => use.CanLoadProfile),
                 IsInSummary = true,
                 IsAudited = true,
-                MinFormatLevel = FormatFeature.LoginProfiles,
                 Option = new(
                     "--login-profile",
                     "Give SSH steps the environment variables that the user's login profile exports, such as PATH (default: no profile is loaded)")

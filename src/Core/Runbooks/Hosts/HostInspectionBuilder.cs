@@ -4,7 +4,6 @@ using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Diffs;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
@@ -20,22 +19,20 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
 
     private List<PlannedStep> Earlier => field ??= [.. HostPreviewRules.SelectChangesOnSameHosts(change, scope.EarlierChanges)];
 
-    private bool ShowsScripts => Request is { IsAdHoc: true, DeclinesDiff: false } && Request.Supports(FormatFeature.NamedScripts);
-
-    private bool ListsMirrors => !Request.DeclinesDiff && Request.Supports(FormatFeature.MirrorPreviews);
+    private bool ShowsScripts => Request is { IsAdHoc: true, DeclinesDiff: false };
 
     private List<(NamedScript Script, string? Account)> Scripts =>
         field ??= ShowsScripts ? NamedScriptFinder.Find(change, Earlier) : [];
 
     private List<MirrorCall> Mirrors =>
-        field ??= ListsMirrors ? MirrorCallFinder.Find(change).FindAll(CanList) : [];
+        field ??= Request.DeclinesDiff ? [] : MirrorCallFinder.Find(change).FindAll(CanList);
 
     public PlannedStep? Build()
     {
         var hasStableDiff = HasStableDiff();
         var writesText = hasStableDiff || DiffOperations.List(change).Any(DiffOperations.WritesText);
         var hasDiff = writesText && !Request.DeclinesDiff && !change.HasOutsideState;
-        var hasList = !hasStableDiff && !Request.DeclinesDiff && HostPreviewRules.CanList(change, Request.ProgramLevel);
+        var hasList = !hasStableDiff && !Request.DeclinesDiff && HostPreviewRules.CanList(change);
         // A list of rsync's deletions binds nothing, so by itself it is an estimate.
         var hasMirrors = scope.IsEstimate && Mirrors.Count > 0;
         if (!hasDiff && !hasList && !HasOtherChecks() && Scripts.Count == 0 && !hasMirrors)
@@ -70,7 +67,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
     /// <summary>Policy need not allow a read of the environment files that are edited, because their diff has only names.</summary>
     private StepCommand CreateReadCommand(IEnumerable<HostChangeItem> items)
     {
-        if (change.Preview is not null || !Request.Supports(FormatFeature.EnvFileNames))
+        if (change.Preview is not null)
             return HostPreviewRules.CreateReadCommand(items);
         var edited = Earlier.Append(change).SelectMany(step => DiffOperations.List(step)).Where(DiffOperations.WritesText)
             .Select(operation => operation.Target).Where(path => EnvFileDiff.IsEnvFile(path) && scope.IsCredentialFile(path)).ToList();
@@ -91,7 +88,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope 
     {
         if (step.HostChange!.IsExpandedOnHost && HostPreviewRules.HasStableDiff(HostPreviewRules.AnalyzeForUndo(step, Request.Tools)))
             return null;
-        var probe = HostPreviewRules.CreateProbe(step, Request.ProgramLevel, Request.ProtectsRootLogin(change));
+        var probe = HostPreviewRules.CreateProbe(step, Request.ProtectsRootLogin(change));
         return HostPreviewRules.AddEstimates(probe, step, Earlier) with { PreviewStep = step.Number };
     }
 

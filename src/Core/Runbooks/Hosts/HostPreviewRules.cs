@@ -2,8 +2,8 @@ using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Programs;
 using Cavra.Actors.Hosts.Terminals;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
@@ -18,9 +18,12 @@ internal static class HostPreviewRules
     public static HostCommandEffects Analyze(PlannedStep step, ImmutableArray<DeclaredTool> tools) =>
         HostCommandAnalyzer.Analyze(step, StepShellState.GetCommandWithState(step, isRollback: false), tools);
 
-    /// <param name="level">The level of the newest programs to read. Default: that of the step's saved items.</param>
-    public static HostCommandEffects AnalyzeForUndo(PlannedStep step, ImmutableArray<DeclaredTool> tools, int? level = null) => HostCommandAnalyzer
-        .AnalyzeForUndo(step, StepShellState.GetCommandWithState(step, isRollback: false), tools, level ?? step.HostChange?.Level ?? 0);
+    /// <param name="programs">Default: the programs of the step's saved items.</param>
+    public static HostCommandEffects AnalyzeForUndo(PlannedStep step, ImmutableArray<DeclaredTool> tools, ProgramSet? programs = null)
+    {
+        var command = StepShellState.GetCommandWithState(step, isRollback: false);
+        return HostCommandAnalyzer.AnalyzeForUndo(step, command, tools, programs ?? step.HostChange.GetPrograms());
+    }
 
     /// <summary>Returns whether a step changes files in a way that can be previewed, and that will look the same after the approval.</summary>
     public static bool HasStableDiff(PlannedStep step, ImmutableArray<DeclaredTool> tools) => HasStableDiff(Analyze(step, tools));
@@ -31,8 +34,7 @@ internal static class HostPreviewRules
     public static bool CanProbe(PlannedStep step) =>
         step is { HasOutsideState: false, Copy: null } && StepConnectorRegistry.GetForStep(step).SupportsScripts;
 
-    public static bool CanList(PlannedStep step, int level) =>
-        CanProbe(step) && HostCommandAnalyzer.ReadMatches(step.Command, level).NeedsList;
+    public static bool CanList(PlannedStep step, int level = 0) => CanProbe(step) && HostCommandAnalyzer.ReadMatches(step.Command).NeedsList;
 
     /// <summary>Returns what the command's own text says about its files, services and user.</summary>
     public static PlannedHostChange CreateChange(PlannedStep step, HostCommandEffects effects, TimeSpan lifetime)
@@ -49,7 +51,7 @@ internal static class HostPreviewRules
             Account = accounts.Contains("root") ? "root" : accounts[0],
             IsExpandedOnHost = effects.IsExpandedOnHost,
             IsPartial = effects.Problem is not null,
-            Level = ToStoredLevel(effects.Level),
+            Level = effects.Programs.ToStored(),
             LifetimeSeconds = (int)lifetime.TotalSeconds,
         };
     }
@@ -58,16 +60,16 @@ internal static class HostPreviewRules
     public static StepCommand CreateReadCommand(IEnumerable<HostChangeItem> items) =>
         new() { Argv = ["cat", .. items.Where(item => item.IsChangedPath || item.Action == "read").SelectMany(ListReadPaths).Distinct()] };
 
-    public static PlannedProbe CreateProbe(PlannedStep step, int level, bool protectsRootLogins)
+    public static PlannedProbe CreateProbe(PlannedStep step, bool protectsRootLogins)
     {
-        var command = HostCommandAnalyzer.ReadMatches(step.Command, level);
+        var command = HostCommandAnalyzer.ReadMatches(step.Command);
         return new()
         {
             Command = step.Command,
             Become = step.Become,
             IsPrivileged = step.Become is not null || command.SwitchesUser || protectsRootLogins,
             ListsContainers = command.Calls.Any(call => call.UsesDocker),
-            Level = ToStoredLevel(command.Calls.Select(call => call.Level).DefaultIfEmpty().Max()),
+            Level = command.Calls.Select(call => call.Programs).DefaultIfEmpty().Max().ToStored(),
         };
     }
 
@@ -101,8 +103,6 @@ internal static class HostPreviewRules
 
     public static IEnumerable<string> ListAccounts(PlannedProbe probe) =>
         HostCommandAnalyzer.ReadMatches(probe).Calls.Select(call => call.Site.Account).Append(probe.Become).OfType<string>();
-
-    private static int ToStoredLevel(int level) => level >= FormatFeature.StoredProgramLevels ? level : 0;
 
     private static IEnumerable<string> ListReadPaths(HostChangeItem item) =>
         item.Name.Length == 0 ? [item.Target] : [item.Target, $"{item.Target}/{item.Name}"];

@@ -1,8 +1,9 @@
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Paths;
-using Cavra.Actors.Operations;
+using Cavra.Actors.Hosts.Programs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
@@ -52,8 +53,9 @@ internal sealed class HostPreviews : IPreviewRules
         if (step.Copy is { Upload: not null } copy)
             return step.Guard is not null || !HostPaths.IsProtected(new("copy", copy.Path));
 
-        // Release 1.0.0 had no lists for Docker commands.
-        return HostPreviewRules.HasStableDiff(step, tools) || HostPreviewRules.CanList(step, FormatFeature.HostProbes);
+        // Step numbers are part of the interface, and the lists of Docker and git have none.
+        return HostPreviewRules.HasStableDiff(step, tools)
+            || (HostPreviewRules.CanProbe(step) && HostCommandAnalyzer.ReadMatches(step.Command, ProgramSet.Basic).NeedsList);
     }
 
     /// <summary>A typed command fails instead, and its author submits it again.</summary>

@@ -1,6 +1,5 @@
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
@@ -16,15 +15,15 @@ internal static class HostProbePlanner
 
     public static PlannedProbe? CreateProbe(PlannedStep step, HostCommandEffects effects, PlanningRequest request)
     {
-        if (!request.Supports(FormatFeature.HostProbes) || !PrefersList(effects, request.Runbook) || !HostPreviewRules.CanProbe(step))
+        if (!PrefersList(effects, request.Runbook) || !HostPreviewRules.CanProbe(step))
             return null;
-        var command = HostCommandAnalyzer.ReadMatches(step.Command, request.ProgramLevel);
+        var command = HostCommandAnalyzer.ReadMatches(step.Command);
         if (!command.NeedsList && request.IsAdHoc)
             return null;
         // This preview only tells approvers that there is none, which takes no privileges.
         if (command.Calls.IsEmpty && !effects.IsExpandedOnHost)
             return new() { Command = step.Command };
-        return HostPreviewRules.CreateProbe(step, request.ProgramLevel, request.ProtectsRootLogin(step));
+        return HostPreviewRules.CreateProbe(step, request.ProtectsRootLogin(step));
     }
 
     /// <summary>Gives a preview step and its steps the same probe. A rolling update has one such step for each wave.</summary>

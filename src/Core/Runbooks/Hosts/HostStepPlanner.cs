@@ -9,14 +9,9 @@ namespace Cavra.Actors.Runbooks.Hosts;
 /// <summary>The part of hosts in the stages of planning.</summary>
 internal sealed class HostStepPlanner : ITypedCommandRules, IChangePlanner, IPlanCompleter
 {
-    public FormatLevelRequirement GetRequiredFormat(AdHocCommand command)
-    {
-        var isAutomatic = command.Rollback is AutomaticRollback.Keyword or AutomaticRollback.OptionalKeyword;
-        return isAutomatic && command.Cluster is null ? HostChangeSteps.AutomaticFormat : default;
-    }
+    public FormatLevelRequirement GetRequiredFormat(AdHocCommand command) => default;
 
-    public AdHocCommand Arrange(AdHocCommand request, CommandScope scope) =>
-        scope.Supports(FormatFeature.FollowedLogs) ? FollowSplitter.Split(request) : request;
+    public AdHocCommand Arrange(AdHocCommand request, CommandScope scope) => FollowSplitter.Split(request);
 
     public PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context) =>
         new HostChangePlanner(context).AddHostChange(planned, step);

@@ -3,7 +3,6 @@ using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Terminals;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -30,18 +29,10 @@ internal static class LockoutGuardPlanner
         }
     }
 
-    /// <summary>Returns whether all servers and workers know the guard that the item may need.</summary>
-    public static bool IsKnownToCluster(HostChangeItem item, PlanningRequest request)
-    {
-        if (AccessFiles.IsSocket(item))
-            return request.Supports(FormatFeature.SocketGuards);
-        return request.Supports(FormatFeature.LockoutGuards) || !HostPaths.IsProtected(item);
-    }
-
     /// <summary>Replaces an undo's guard with a warning if it cannot work. A written rollback saves nothing that a host could put back.</summary>
-    public static PlannedStep CheckUndoGuard(PlannedStep step, PlanningRequest request)
+    public static PlannedStep CheckUndoGuard(PlannedStep step)
     {
-        if (step is not { Guard: not null, Rollback: null } || (step.Undo is not null && request.Supports(FormatFeature.GuardedUndo)))
+        if (step is not { Guard: not null, Rollback: null, Undo: null })
             return step;
         step = step with { Guard = null };
         return LockoutWarning.AppliesTo(step) ? step : step with { Description = $"{step.Description} {LockoutWarning.Text}".TrimStart() };
@@ -53,10 +44,7 @@ internal static class LockoutGuardPlanner
         if (step is not { Rollback.Automatic: true, HostChange: { } change })
             return step;
         if (!IsGuardedAutomatically(step, change.Items))
-        {
-            var guardsHome = request.Supports(FormatFeature.HomeGuards) && LoginHome.MayChange(effects.Operations, step.Hosts);
-            return guardsHome ? AddHomeGuard(step, request) : step;
-        }
+            return LoginHome.MayChange(effects.Operations, step.Hosts) ? AddHomeGuard(step, request) : step;
         var activation = AccessFiles.FindActivation(change.Items, areAllPerformed: !change.IsPartial && !effects.CanSkipOperations);
         // As a saved item, the activation is recorded, so a rollback or an undo repeats it.
         if (activation is not null)
@@ -75,7 +63,7 @@ internal static class LockoutGuardPlanner
     {
         foreach (var step in steps.Where(step => step.Guard is not null))
         {
-            if (FindProblem(step, context.Request) is { } problem)
+            if (FindProblem(step) is { } problem)
                 context.Denials[step.Number] = new(Rule, $"The lockout guard cannot cover this step, because {problem}.");
         }
     }
@@ -103,10 +91,8 @@ internal static class LockoutGuardPlanner
         step is { Connector: StepConnectorRegistry.DefaultWithHosts, Irreversible: false, Rollback: null or { Automatic: true } }
         && (step.Guard is not null || items.Any(AccessFiles.NeedsGuard));
 
-    private static string? FindProblem(PlannedStep step, PlanningRequest request) => step switch
+    private static string? FindProblem(PlannedStep step) => step switch
     {
-        _ when !request.Supports(FormatFeature.LockoutGuards) || step.HostChange?.Items.All(item => IsKnownToCluster(item, request)) == false =>
-            "not all servers and workers are upgraded",
         { Rollback.Automatic: true } or { Undo: not null } => null,
         { Template.Rollback: not null } => "the host would run its rollback without the outputs of steps",
         _ when step.Terminal is { Line.ReceivesState: true } || !StepShellState.GetVariables(step, null, isRollback: true).IsEmpty =>

@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts.Paths;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
@@ -19,7 +18,7 @@ internal static class OptionalUndoRule
 
     public static bool Applies(RunbookStep step, PlannedHostChange change, PlanningRequest request, bool isInspected)
     {
-        if (step.Rollback is not { IsOptional: true } || !request.Supports(FormatFeature.TreeUndo) || change.Items.Any(HostPaths.IsProtected))
+        if (step.Rollback is not { IsOptional: true } || change.Items.Any(HostPaths.IsProtected))
             return false;
         if (!request.AcceptsMissingRollback)
             return false;

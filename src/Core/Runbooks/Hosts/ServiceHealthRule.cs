@@ -1,7 +1,6 @@
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Hosts.Operations;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
@@ -13,7 +12,7 @@ internal static class ServiceHealthRule
 {
     public static void Apply(PlanningRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        if (request.Runbook.RunbookId != AdHocCommand.RunbookId || !request.Supports(FormatFeature.ServiceHealthChecks))
+        if (request.Runbook.RunbookId != AdHocCommand.RunbookId)
             return;
         var plan = steps.ConvertAll(entry => entry.Planned);
         foreach (var lines in plan.GroupBy(step => step.QueueHost, StringComparer.Ordinal))

@@ -1,6 +1,5 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Sudo;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -13,7 +12,7 @@ internal static class SudoPasswordPlanner
 {
     public static void AddPasswords(PlanningRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        for (var index = 0; request.Supports(FormatFeature.SudoPasswordsInScripts) && index < steps.Count; index++)
+        for (var index = 0; index < steps.Count; index++)
         {
             if (steps[index].Planned is { Connector: StepConnectorRegistry.DefaultWithHosts, Hosts.IsDefaultOrEmpty: false } step && CallsSudo(step))
                 steps[index] = (AddPassword(step, request), steps[index].Step);

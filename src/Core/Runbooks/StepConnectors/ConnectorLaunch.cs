@@ -43,11 +43,6 @@ public sealed record ConnectorLaunch
     /// </summary>
     public string? InputScript { get; init; }
 
-    /// <summary>
-    /// The script to send instead of <see cref="InputScript"/> if an older API server signed the certificate. Null if the scripts are identical.
-    /// </summary>
-    public string? LegacyInputScript { get; init; }
-
     /// <summary>The ID of a credential whose value is sent as the first line of standard input, before <see cref="InputScript"/>, or null.</summary>
     public string? PasswordCredentialId { get; init; }
 

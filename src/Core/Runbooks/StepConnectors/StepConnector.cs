@@ -82,7 +82,6 @@ public abstract class StepConnector
     /// <summary>Returns the capabilities that a worker needs to run the step.</summary>
     public virtual ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) => [];
 
-    /// <summary>Returns the format level that the step needs because its commands have options that older servers reject.</summary>
     internal virtual FormatLevelRequirement GetRequiredFormat(RunbookStep step) => default;
 
     /// <summary>Returns the directories within the step's folder that contain the command's playbooks. The folder itself is empty.</summary>

@@ -57,9 +57,6 @@ internal sealed class LoginCertificateProvider(
                 ? await requestCertificates(request, cancellationToken)
                 : await GetJumpHostCertificatesAsync(request).WaitAsync(cancellationToken);
             hops[i] = AddCertificateFiles(hops[i], lines);
-            if (i == hops.Count - 1 && launch.LegacyInputScript is { } earlierInput
-                && !lines.Any(line => CertificateScriptBuilder.IsScriptAllowedByCertificate(line, launch.InputScript!)))
-                launch = launch with { InputScript = earlierInput };
         }
 
         return launch with { Connection = connection with { Hops = hops.DrainToImmutable() } };

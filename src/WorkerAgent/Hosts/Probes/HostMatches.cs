@@ -65,7 +65,7 @@ internal sealed record HostMatches(ImmutableArray<MatchList> Lists, ImmutableArr
         return string.Join('\n', lines) + "\n";
     }
 
-    /// <summary>A worker of release 1.0.0 would not check these keys. It gets another digest, and so asks again.</summary>
+    /// <summary>Binds the approval to the keys that are checked before the command runs.</summary>
     private static string HashCheckedKeys(MatchList list)
     {
         var keys = list.Entries.Where(entry => IsUpperBound(list) || MatchKeys.IsWhole(entry)).Select(entry => entry.Key).ToList();

@@ -39,11 +39,11 @@ internal sealed class PreviewReport : IChangePreview
     /// <param name="request">The client's request.</param>
     /// <param name="shown">The verb and the object to display.</param>
     /// <param name="details">The lines below the heading.</param>
-    /// <param name="levelSevenDetails">
-    /// The lines that a worker at format level 7 shows instead, if they differ but describe the same effect. They must not leave out an
+    /// <param name="equivalentDetails">
+    /// Other lines for the same effect, which a stored approval may have instead. They must not leave out an
     /// affected object, because an approval from before that object existed has the same text.
     /// </param>
-    internal void Add(KubernetesRequestInfo request, KubernetesRequestInfo shown, string details, string? levelSevenDetails = null)
+    internal void Add(KubernetesRequestInfo request, KubernetesRequestInfo shown, string details, string? equivalentDetails = null)
     {
         var heading = string.Concat(shown.ToString().Select(character => char.IsControl(character) ? '?' : character));
         var path = shown.ObjectPath ?? shown.CollectionPath;
@@ -51,7 +51,7 @@ internal sealed class PreviewReport : IChangePreview
         var phase = shown.Verb == "create" ? 1 : _createdPaths.Contains(path) ? 2 : 0;
         if (phase == 1)
             _createdPaths.Add(path);
-        var entry = new Entry(path, phase, details == UnchangedDetails ? "unchanged" : shown.Verb, heading, details, levelSevenDetails);
+        var entry = new Entry(path, phase, details == UnchangedDetails ? "unchanged" : shown.Verb, heading, details, equivalentDetails);
         var change = PreviewedChange.For(request, shown.Name);
         if (!_report.TryAdd(entry, change.HasGeneratedName))
             throw new KubernetesRefusalException($"the preview is longer than {ChangeReport.MaxLength} characters. Split the change into several steps");
@@ -90,16 +90,16 @@ internal sealed class PreviewReport : IChangePreview
         yield return Format(PreviewCompleteness.Complete);
         yield return Format(PreviewCompleteness.Script);
         yield return Format(PreviewCompleteness.HadErrors);
-        // Level 7 does not show how many objects with a generated name are created.
+        // A stored approval may list the objects by path. That text does not show how many objects with a generated name are created.
         if (HasChanges && _report.Counts.Values.All(count => count == 1))
         {
             yield return string.Join('\n', _report.Counts.Keys.Cast<Entry>()
-                .Select(entry => (entry.Path, Text: $"{entry.Heading}\n{entry.LevelSevenDetails ?? entry.Details}"))
+                .Select(entry => (entry.Path, Text: $"{entry.Heading}\n{entry.EquivalentDetails ?? entry.Details}"))
                 .Distinct().OrderBy(entry => entry.Path, StringComparer.Ordinal).ThenBy(entry => entry.Text, StringComparer.Ordinal)
                 .Select(entry => entry.Text));
         }
     }
 
-    private sealed record Entry(string Path, int Phase, string Action, string Heading, string Details, string? LevelSevenDetails)
+    private sealed record Entry(string Path, int Phase, string Action, string Heading, string Details, string? EquivalentDetails)
         : ChangeEntry(Path, Phase, Action, Heading, Details);
 }

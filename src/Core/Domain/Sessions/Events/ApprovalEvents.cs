@@ -184,4 +184,8 @@ internal sealed record PolicyDecided : MovingEvent
     /// <summary>The time by which the worker must report the command's result.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ResultBy { get; init; }
+
+    /// <summary>The data format of the server that sent the command, if the step logs in with SSH certificates.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? ScriptFormat { get; init; }
 }

@@ -96,6 +96,9 @@ internal sealed record Run
     public required DateTimeOffset ResultBy { get; init; }
     public bool Started { get; init; }
 
+    /// <inheritdoc cref="PolicyDecided.ScriptFormat"/>
+    public int? ScriptFormat { get; init; }
+
     /// <summary>Whether the command may finish, but must not start anywhere, because a retry that the database lost may have run it.</summary>
     public bool MustNotStart { get; init; }
 

@@ -27,7 +27,13 @@ internal static partial class SessionFold
         var number = e.Step!.Value;
         if (session.Plan.Steps[number - 1].IsFollow && session.Orphans.IsEmpty)
             session = session with { HasFinishedChanges = true, HoldsTargets = false, ActedOn = SessionTargetRules.EmptySet };
-        var execution = new Run { Key = new(assignment, number, e.Attempt, e.IsRollback), Since = e.OccurredAt, ResultBy = resultBy };
+        var execution = new Run
+        {
+            Key = new(assignment, number, e.Attempt, e.IsRollback),
+            Since = e.OccurredAt,
+            ResultBy = resultBy,
+            ScriptFormat = e.ScriptFormat,
+        };
         return e.IsRollback
             ? session.WithStep(number, s => s with { RollbackAttempt = e.Attempt, RollbackState = StepState.Running }) with
             {

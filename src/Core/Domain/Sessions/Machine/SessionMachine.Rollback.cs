@@ -134,6 +134,7 @@ internal static partial class SessionMachine
             ResultBy = allowed
                 ? turn.Now + StepTimeoutCalculator.GetMaxDuration(step, isRollback: true) + turn.Options.ResultGracePeriod
                 : null,
+            ScriptFormat = allowed ? ScriptFormatRules.GetFormat(step) : null,
         });
         return allowed;
     }

@@ -211,6 +211,7 @@ internal static partial class SessionMachine
             Approvals = approvals.IsEmpty ? null : approvals,
             AssignmentId = session.Placement.Assignment,
             ResultBy = turn.Now + StepTimeoutCalculator.GetMaxDuration(step, isRollback: false) + turn.Options.ResultGracePeriod,
+            ScriptFormat = ScriptFormatRules.GetFormat(step),
             Targets = step.Locks.IsDefaultOrEmpty ? null : NamespaceLockRules.GetLocks(session, step),
         });
     }

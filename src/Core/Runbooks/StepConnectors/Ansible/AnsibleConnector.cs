@@ -1,6 +1,5 @@
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Paths;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
@@ -87,12 +86,6 @@ public sealed class AnsibleConnector : StepConnector
 
     /// <inheritdoc/>
     public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) => [Capability];
-
-    /// <inheritdoc/>
-    internal override FormatLevelRequirement GetRequiredFormat(RunbookStep step) =>
-        PlaybookCommandLine.HasInventoryOption(step.Command, step.Rollback?.Command, step.Preview?.Command)
-            ? new(FormatFeature.PlaybookInventoryOption, "--inventory")
-            : default;
 
     /// <inheritdoc/>
     internal override IEnumerable<string> FindPlaybookDirectories(StepCommand command) =>

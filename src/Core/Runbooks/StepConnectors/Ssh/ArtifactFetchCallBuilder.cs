@@ -23,29 +23,13 @@ public static class ArtifactFetchCallBuilder
     /// </summary>
     public static ConnectorCall CreateCall(PlannedStep step, PlannedHost host, string nonce)
     {
-        var script = step.Keep.Any(KeptFile.IsExtendedPattern) ? BuildExtendedScript(step.Keep) : BuildPlainScript(step.Keep);
+        var script = BuildScript(step.Keep);
         var planned = step with { Files = default, HostValues = default, Credentials = [new CredentialUse("", SelectedFileVariable, 0)] };
         return new ConnectorCall(planned, new StepCommand { Argv = [script], Shell = true }, host with { LoginProfile = false }, nonce);
     }
 
-    /// <summary>
-    /// Builds the script for simple file patterns. The text must not change: certificates allow this exact script, and older workers and
-    /// API servers also build it.
-    /// </summary>
-    private static string BuildPlainScript(ImmutableArray<string> patterns) => $$"""
-        {{SizeFunction}}
-        for cavra_file in {{string.Join(' ', patterns.Select(name => "./" + name))}}; do
-          if [ ! -f "$cavra_file" ] || [ -L "$cavra_file" ]; then continue; fi
-          if [ -z "${{SelectedFileVariable}}" ]; then printf '%s %s\n' "$(cavra_size "$cavra_file")" "$cavra_file"; fi
-          if [ "${{SelectedFileVariable}}" = "$cavra_file" ]; then cat "$cavra_file"; exit; fi
-        done
-        """;
-
-    /// <summary>
-    /// Builds the script for extended patterns such as <c>**</c>. POSIX shells have no globstar, so each pattern segment becomes a function
-    /// that calls the next segment's function.
-    /// </summary>
-    private static string BuildExtendedScript(ImmutableArray<string> patterns)
+    /// <summary>POSIX shells have no globstar, so each pattern segment becomes a function that calls the next segment's function.</summary>
+    private static string BuildScript(ImmutableArray<string> patterns)
     {
         var script = new StringBuilder($$"""
             {{SizeFunction}}

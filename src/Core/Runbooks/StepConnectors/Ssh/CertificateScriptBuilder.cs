@@ -25,7 +25,7 @@ public static class CertificateScriptBuilder
     private const string LauncherTemplate = """
         /bin/sh -c 'read -r n; s=$(dd bs="$n" count=1 iflag=fullblock 2>/dev/null || dd bs=1 count="$n" 2>/dev/null);
          h=$(printf %s "$s" | { sha256sum || shasum -a 256; } 2>/dev/null);
-         case " KNOWN " in *" ${h%% *} "*) eval "$s"; exit;; esac; echo "REFUSAL" >&2; exit 126'
+         case " KNOWN " in PATTERN) eval "$s"; exit;; esac; echo "REFUSAL" >&2; exit 126'
         """;
 
     // Each data block is a line with its length, followed by that many bytes. Only GNU and BusyBox `dd` can read a full block from a pipe,
@@ -45,17 +45,14 @@ public static class CertificateScriptBuilder
         } <&3 3<&- 2>/dev/null & } | exec SHELL 3<&-
         """;
 
-    /// <summary>Returns whether a certificate, given as the line from its file, allows the script.</summary>
-    public static bool IsScriptAllowedByCertificate(string certificate, string script) =>
-        certificate.Split(' ') is [_, var data, ..] && System.Buffers.Text.Base64.IsValid(data)
-        && Convert.FromBase64String(data).AsSpan().IndexOf(Encoding.ASCII.GetBytes(ComputeHash(script))) >= 0;
-
-    private static string ComputeHash(string script) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(script)));
-
-    /// <summary>Builds the forced command for a certificate that allows one command.</summary>
-    /// <param name="scripts">The scripts that the workers of each supported release send for it.</param>
-    public static string BuildForcedCommand(params string?[] scripts) => LauncherTemplate.ReplaceLineEndings("")
-        .Replace("KNOWN", string.Join(' ', scripts.OfType<string>().Select(ComputeHash).Distinct()), StringComparison.Ordinal)
+    /// <summary>Builds the forced command for a certificate that allows one script.</summary>
+    /// <param name="allowsAnyScript">
+    /// Whether the launcher also runs other scripts. It is still needed, because a shell cannot tell the script from the data after it. It also
+    /// still names the hash, because a worker that does not find its script's hash may send a simpler script.
+    /// </param>
+    public static string BuildForcedCommand(string script, bool allowsAnyScript = false) => LauncherTemplate.ReplaceLineEndings("")
+        .Replace("KNOWN", Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(script))), StringComparison.Ordinal)
+        .Replace("PATTERN", allowsAnyScript ? "*" : "*\" ${h%% *} \"*", StringComparison.Ordinal)
         .Replace("REFUSAL", RejectionMessage, StringComparison.Ordinal);
 
     /// <summary>Builds a wrapper that starts a shell and feeds it the script, inserting the input files and secrets at their markers.</summary>

@@ -3,7 +3,6 @@ using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Probes;
-using Cavra.Actors.Hosts.Scripts;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.StepData;
@@ -14,16 +13,7 @@ namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 /// <summary>Rebuilds from the plan the call for which a worker requests a login certificate.</summary>
 public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpose, bool isRollback, string nonce)
 {
-    public ConnectorCall CreateCurrentCall() => CreateCall(HostScriptVersion.Current);
-
-    /// <summary>Returns the forced command that allows the call's script, as this release and earlier ones build it.</summary>
-    public string GetForcedCommand(PlannedHost loginHost)
-    {
-        var released = HostScriptVersion.Released.Select(version => CreateCall(version) with { Scripts = version });
-        return SshConnector.GetForcedCommand(CreateCurrentCall(), loginHost, [.. released]);
-    }
-
-    private ConnectorCall CreateCall(HostScriptVersion version)
+    public ConnectorCall CreateCall()
     {
         var host = permit.Step!.Hosts[0];
         var step = purpose == CertifiedCall.Preview && !permit.Step.IsDryRun ? PreviewStepFactory.CreateFromStep(permit.Step) : permit.Step;
@@ -31,29 +21,29 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
             return ArtifactFetchCallBuilder.CreateCall(step, host, nonce);
         if (purpose == CertifiedCall.Inspection)
         {
-            var inspection = InspectionScript.CreateStep(permit.Inspected!, host, version);
+            var inspection = InspectionScript.CreateStep(permit.Inspected!, host);
             return new(inspection, inspection.Command, host, nonce);
         }
 
         if (purpose == CertifiedCall.Sources)
         {
-            var check = HostChangeScript.CreateSourceCheckStep(step, host, version);
+            var check = HostChangeScript.CreateSourceCheckStep(step, host);
             return new(check, check.Command, host, nonce) { Become = check.Become };
         }
 
         if (purpose == CertifiedCall.Guard)
         {
-            var guard = GuardScript.CreateStep(step, permit.RunKey!, host, version);
+            var guard = GuardScript.CreateStep(step, permit.RunKey!, host);
             return new(guard, guard.Command, host, nonce) { Become = guard.Become };
         }
 
         if (purpose == CertifiedCall.UndoCheck && HostChangeScript.CanCheckUndo(step, host))
         {
-            var check = HostChangeScript.CreateUndoCheckStep(step, host, version);
+            var check = HostChangeScript.CreateUndoCheckStep(step, host);
             return new(check, check.Command, host, nonce) { Become = check.Become };
         }
 
-        if (!isRollback && CreateProbedStep(step, version) is { } probed)
+        if (!isRollback && CreateProbedStep(step) is { } probed)
             return new(probed, probed.Command, host, nonce) { Become = probed.Become };
 
         // These steps have no command of their own to run.
@@ -61,7 +51,7 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
         if (purpose == CertifiedCall.Check)
             return CreateCheckCall(permit.Check!, host);
         if (purpose == CertifiedCall.Change || (step.HostChange is not null && usesOnlyScript))
-            return HostChangeScript.CreateCertifiedCall(step, permit.RunKey!, host, isRollback, nonce, version);
+            return HostChangeScript.CreateCertifiedCall(step, permit.RunKey!, host, isRollback, nonce);
 
         step = PerHostOutputResolver.GetStepForHost(step, host.Name);
         var call = new ConnectorCall(step, PerHostOutputResolver.GetCommandForHost(step, host.Name, isRollback), host, nonce)
@@ -79,10 +69,10 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
         return isRollback ? call : StepShellState.AddState(call, isRollback: false);
     }
 
-    private PlannedStep? CreateProbedStep(PlannedStep step, HostScriptVersion version) => (step, purpose) switch
+    private PlannedStep? CreateProbedStep(PlannedStep step) => (step, purpose) switch
     {
-        ({ HostChange.Probe: not null, IsDryRun: true }, CertifiedCall.Step or CertifiedCall.Preview) => ProbeScript.CreateListStep(step, version),
-        ({ AppliedChange.Probe: not null }, CertifiedCall.Limited) => ProbeScript.CreateLimitedStep(step, version),
+        ({ HostChange.Probe: not null, IsDryRun: true }, CertifiedCall.Step or CertifiedCall.Preview) => ProbeScript.CreateListStep(step),
+        ({ AppliedChange.Probe: not null }, CertifiedCall.Limited) => ProbeScript.CreateLimitedStep(step),
         _ => null,
     };
 }

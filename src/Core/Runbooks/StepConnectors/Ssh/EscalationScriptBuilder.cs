@@ -1,3 +1,5 @@
+using Cavra.Actors.Sessions;
+
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>
@@ -22,15 +24,13 @@ internal static class EscalationScriptBuilder
     public static string BuildWait(PrivilegeEscalation become)
     {
         // A watcher that inherits a trap can lose an early SIGTERM, and the script would then wait for it forever.
-        var (release, restore) = become is { HasPassword: true, IsolatesWatcher: true }
-            ? ("trap - TERM\n", "; trap 'exit 143' TERM")
-            : ("", "");
+        var (release, restore) = become.HasPassword ? ("trap - TERM\n", "; trap 'exit 143' TERM") : ("", "");
         return string.Create(CultureInfo.InvariantCulture, $$"""
             {{release}}( trap 'exit 0' TERM; while read -r cavra_line; do :; done; trap '' TERM
             setsid /bin/sh -c 'kill -ALRM "$1"' sh "$cavra_command"; exit 9 ) <&3 >/dev/null 2>&1 &
             cavra_watcher=$!{{restore}}
             wait "$cavra_command"; cavra_status=$?
-            kill "$cavra_watcher" 2>/dev/null; wait "$cavra_watcher"{{(become.IsolatesWatcher ? " 2>/dev/null" : "")}}
+            kill "$cavra_watcher" 2>/dev/null; wait "$cavra_watcher" 2>/dev/null
             if [ $? = 9 ]; then
             cavra_status={{StatusStillRunning}}
             ps -A -o pid= -o pgid= -o ruid= 2>/dev/null | awk -v me=$$ '{ group[$1] = $2; user[$1] = $3 }
@@ -54,7 +54,7 @@ internal static class EscalationScriptBuilder
     /// <param name="commandLine">The quoted program and arguments.</param>
     public static string BuildRunCommand(PrivilegeEscalation become, string directory, string changeDirectory, string commandLine)
     {
-        if (changeDirectory.Length == 0 || !become.EntersPrivateDirectories)
+        if (changeDirectory.Length == 0)
             return BuildCall(become, changeDirectory, commandLine);
         var path = RemoteScriptBuilder.QuoteForShell(directory);
         var selection = $"""
@@ -71,17 +71,9 @@ internal static class EscalationScriptBuilder
 
     private static string BuildCall(PrivilegeEscalation become, string changeDirectory, string commandLine)
     {
-        if (become.UsesSudoScript)
+        if (become.Method == BecomeMethod.Sudo)
             return SudoScriptBuilder.BuildRunCommand(become, changeDirectory, commandLine);
-        var script = new StringBuilder();
         // Run the command in the background, which is the only way to get its process ID.
-        script.Append("( ").Append(changeDirectory).Append("exec ").Append(become.CommandPrefix).Append(' ').Append(commandLine);
-        script.Append("\n) </dev/null 3<&- &\ncavra_command=$!\n");
-        script.Append(BuildWait(become));
-        if (become.PermissionCheckPrefix is { } check)
-            script.Append("elif [ $cavra_status = 1 ] && ! ").Append(check).Append(' ').Append(commandLine)
-                .Append(" >/dev/null 2>&1; then\ncavra_status=")
-                .Append(StatusDenied).Append('\n');
-        return script.Append("fi\n").ToString();
+        return $"( {changeDirectory}exec {become.CommandPrefix} {commandLine}\n) </dev/null 3<&- &\ncavra_command=$!\n{BuildWait(become)}fi\n";
     }
 }

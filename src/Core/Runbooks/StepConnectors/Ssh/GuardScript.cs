@@ -3,7 +3,6 @@ using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Hosts.Scripts;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -21,13 +20,10 @@ public static class GuardScript
     private const string LiveDirectory = "/run/cavra-guard";
 
     /// <summary>Creates the SSH step that performs one request of <c>guard.sh</c> as root.</summary>
-    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host, HostScriptVersion? version = null)
+    public static PlannedStep CreateStep(PlannedStep step, string runKey, PlannedHost host)
     {
-        version ??= HostScriptVersion.Current;
-        var program = FormatSettings(step, runKey, host, version) + version.Load("ssh-socket", "guard", "guard-service");
-        var rollback = step.Rollback is { Automatic: false }
-            ? BuildWrittenRollback(step, version)
-            : HostChangeScript.BuildRevert(step, runKey, host, version);
+        var program = FormatSettings(step, runKey, host) + HostScriptLibrary.Load("ssh-socket", "guard", "guard-service");
+        var rollback = step.Rollback is { Automatic: false } ? BuildWrittenRollback(step) : HostChangeScript.BuildRevert(step, runKey, host);
         var script = $"program={ShellQuoting.QuoteAlways(program)}\nrollback={ShellQuoting.QuoteAlways(rollback)}\neval \"$program\"\nmain\nsay end";
         return HostChangeScript.CreateStep(step, runKey, host, isRollback: false) with
         {
@@ -46,13 +42,13 @@ public static class GuardScript
 
         """;
 
-    private static string BuildWrittenRollback(PlannedStep step, HostScriptVersion version)
+    private static string BuildWrittenRollback(PlannedStep step)
     {
-        var command = step.Rollback!.Command.Edit is { } edit ? FileEditScript.Build(edit, version) : step.Rollback.Command;
+        var command = step.Rollback!.Command.Edit is { } edit ? FileEditScript.Build(edit) : step.Rollback.Command;
         return RemoteScriptBuilder.BuildUnattended(command, step.WorkingDirectory);
     }
 
-    private static string FormatSettings(PlannedStep step, string runKey, PlannedHost host, HostScriptVersion version)
+    private static string FormatSettings(PlannedStep step, string runKey, PlannedHost host)
     {
         var guard = step.Guard!;
         var isUndo = step.Undo is not null;
@@ -74,9 +70,9 @@ public static class GuardScript
             ("expected_code", step.Expect.ExitCode),
             ("activation", guard.Activation),
             ("uses_ssh", usesSsh ? "yes" : ""),
+            ("hold_seconds", guard.Unit?.HoldSeconds ?? 0),
+            ("is_undo", isUndo ? "yes" : ""),
         ];
-        if (version.Supports(FormatFeature.GuardUnits))
-            settings.AddRange([("hold_seconds", guard.Unit?.HoldSeconds ?? 0), ("is_undo", isUndo ? "yes" : "")]);
         return string.Concat(settings.Select(each => $"{each.Name}={ShellQuoting.QuoteAlways(FormattableString.Invariant($"{each.Value}"))}\n"));
     }
 }

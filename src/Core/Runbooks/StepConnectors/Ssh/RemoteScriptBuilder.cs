@@ -96,7 +96,7 @@ internal static class RemoteScriptBuilder
             .Append("; printf '%s%d\\n' ")
             .Append(QuoteForShell(marks.End))
             .Append(" $cavra_status >&2\n")
-            .Append(become is { UsesSudoScript: true } ? SudoScriptBuilder.PrintReportScript : "");
+            .Append(become is { Method: BecomeMethod.Sudo } ? SudoScriptBuilder.PrintReportScript : "");
         return script.Append("exit $cavra_status\n}\n").ToString();
     }
 

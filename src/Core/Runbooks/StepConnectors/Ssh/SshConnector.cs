@@ -70,24 +70,15 @@ public sealed class SshConnector : StepConnector
         // Apply the read-only restriction here, so that the worker and the server that signs the certificate build the same script.
         var command = call.Step.EnforceReadOnly ? ReadOnlySqlClientRewriter.RestrictToReadOnly(call.Command) : call.Command;
         if (call.Command.Edit is { } edit)
-            command = FileEditScript.Build(edit, call.Scripts);
+            command = FileEditScript.Build(edit);
         command = PullCheckScript.AddChecks(call, command, plain => ValueReportScript.AddReports(call, ProgressMarkScript.AddMarks(call, plain)));
         command = PromptHooks.AddCalls(call.Step, command);
         call = call with { SudoCredential = PrivilegeEscalation.FindTypedSudoCredential(call) };
-        var adHoc = AdHocShellScript.FromCall(call);
-        var input = BuildInputScript(call with { Command = command }, become, marks, adHoc);
-        var legacyInput = (host.Certificate, adHoc) switch
-        {
-            (false, _) => input,
-            (_, null) => BuildLevel6Script(call, command, become, marks),
-            _ => BuildInputScript(call with { Command = command }, become, marks),
-        };
         return new ConnectorLaunch
         {
             Argv = hops[^1].Argv,
             Connection = new ConnectorConnection(host.Certificate ? "/bin/sh" : GetShellCommand(call, become), hops),
-            InputScript = input,
-            LegacyInputScript = legacyInput == input ? null : legacyInput,
+            InputScript = BuildInputScript(call with { Command = command }, become, marks, AdHocShellScript.FromCall(call)),
             UsesRemoteLauncher = host.Certificate,
             PasswordCredentialId = become is null ? call.SudoCredential : host.BecomeCredential,
             Network = [SshClientConfigBuilder.GetFirstHopEndpoint(host)],
@@ -106,21 +97,12 @@ public sealed class SshConnector : StepConnector
         return $"""/bin/sh -c 'export SHELL=/bin/sh; exec script -qec "$0" /dev/null 7<&0 8>&1 9>&2 </dev/null >/dev/null' {inner}""";
     }
 
-    private static string BuildLevel6Script(ConnectorCall call, StepCommand command, PrivilegeEscalation? become, CommandOutputMarkers marks)
-    {
-        var legacyBecome = become is null ? null : become with { UsesFormatLevel6 = true, InputFolder = null };
-        var legacyCommand = call.Step.EnforceReadOnly ? LegacySqlClientRewriter.TryRestrict(call.Command) ?? command : command;
-        return BuildInputScript(call with { Command = legacyCommand }, legacyBecome, marks);
-    }
-
-    /// <param name="adHoc">Null to run an ad hoc script like any other bash script, as workers before format level 9 do.</param>
-    private static string BuildInputScript(
-        ConnectorCall call, PrivilegeEscalation? become, CommandOutputMarkers marks, AdHocShellScript? adHoc = null)
+    private static string BuildInputScript(ConnectorCall call, PrivilegeEscalation? become, CommandOutputMarkers marks, AdHocShellScript? adHoc)
     {
         var command = call.Step.Terminal?.Line is null
             ? ShellCaptureScript.AddSnapshots(call.Command, call.SavedVariables, call.Nonce)
             : call.Command;
-        var script = (become is { UsesSudoScript: true } ? SudoScriptBuilder.CreatePrelude(become) : "") + RemoteScriptBuilder.BuildScript(
+        var script = (become is { Method: BecomeMethod.Sudo } ? SudoScriptBuilder.CreatePrelude(become) : "") + RemoteScriptBuilder.BuildScript(
             command,
             PromptHooks.GetStartDirectory(call.Step),
             marks,
@@ -131,7 +113,7 @@ public sealed class SshConnector : StepConnector
             readsInput: call.ReadsInput,
             adHoc: adHoc,
             guardEntry: call.IsGuarded ? GuardScript.BuildEntry(call.Step) : null,
-            sudoStart: call.SudoCredential is null ? null : TypedSudoScript.BuildStart(command, call.Scripts),
+            sudoStart: call.SudoCredential is null ? null : TypedSudoScript.BuildStart(command),
             hooks: PromptHooks.BuildExport(call),
             searchCheck: SearchCheckScript.Build(call));
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
@@ -234,21 +216,11 @@ public sealed class SshConnector : StepConnector
     /// host.
     /// </summary>
     /// <param name="loginHost">The host that the certificate is for.</param>
-    /// <param name="releasedCalls">The same call as the workers of earlier releases make it.</param>
-    public static string GetForcedCommand(ConnectorCall call, PlannedHost loginHost, params ConnectorCall[] releasedCalls)
-    {
-        if (loginHost.Name != call.Host!.Name)
-            return "/bin/false";
-        return CertificateScriptBuilder.BuildForcedCommand([.. releasedCalls.Prepend(call).SelectMany(ListScripts)]);
-    }
-
-    private static string?[] ListScripts(ConnectorCall call)
-    {
-        var connector = new SshConnector();
-        var launch = connector.CreateLaunch(call);
-        var previous = call.PreviousCommand is { } command ? connector.CreateLaunch(call with { Command = command }) : null;
-        return [launch.InputScript, launch.LegacyInputScript, previous?.InputScript];
-    }
+    /// <param name="allowsAnyScript">See <see cref="CertificateScriptBuilder.BuildForcedCommand"/>.</param>
+    public static string GetForcedCommand(ConnectorCall call, PlannedHost loginHost, bool allowsAnyScript = false) =>
+        loginHost.Name == call.Host!.Name
+            ? CertificateScriptBuilder.BuildForcedCommand(new SshConnector().CreateLaunch(call).InputScript!, allowsAnyScript)
+            : "/bin/false";
 
     internal static ConnectorLogin CreateLogin(PlannedHost host) =>
         new(host.Name, host.Address, host.Port, SshClientConfigBuilder.GetKeyCredentialId(host))

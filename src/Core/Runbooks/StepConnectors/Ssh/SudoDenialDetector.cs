@@ -24,7 +24,7 @@ internal static class SudoDenialDetector
         if (end.ScriptReport.StartsWith(SudoScriptBuilder.CheckedReportPrefix, StringComparison.Ordinal))
             return (lastLine == GetLastLine(end.ScriptReport) && end.ScriptReport.Trim().Contains('\n', StringComparison.Ordinal))
                 || IsEnvironmentDenial(become, end.CommandErrorTail);
-        // Fall back to English messages: doas is not localized, and the format level 6 script produces no report.
+        // Fall back to English messages, because doas produces no report and is not localized.
         bool LastLineStartsWith(string text) => lastLine.StartsWith(text, StringComparison.Ordinal);
         return LastLineStartsWith($"Sorry, user {user} ") || LastLineStartsWith($"{user} is not in the sudoers file")
             || LastLineStartsWith($"{user} is not allowed to run sudo")

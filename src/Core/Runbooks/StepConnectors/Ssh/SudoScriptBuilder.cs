@@ -1,3 +1,5 @@
+using Cavra.Actors.Hosts.Scripts;
+
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>Builds the shell code that calls the functions in <c>sudo.sh</c>.</summary>
@@ -55,7 +57,7 @@ internal static class SudoScriptBuilder
 
     private static string BuildDefinitions(PrivilegeEscalation become, string changeDirectory) =>
         $"cavra_account={RemoteScriptBuilder.QuoteForShell(become.Account)} cavra_keep={RemoteScriptBuilder.QuoteForShell(become.PreserveEnvOption.Trim())}\n"
-        + $"cavra_enter() {{\n{changeDirectory}:\n}}\n{become.Scripts.Load("private-directory", "sudo")}{FormatLogOptions(become)}";
+        + $"cavra_enter() {{\n{changeDirectory}:\n}}\n{HostScriptLibrary.Load("private-directory", "sudo")}{FormatLogOptions(become)}";
 
     /// <summary>A shell gets its secrets as input. An argument list gets them in its environment, which every I/O log records.</summary>
     private static string FormatLogOptions(PrivilegeEscalation become) => become switch
