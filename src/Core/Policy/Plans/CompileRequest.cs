@@ -65,9 +65,6 @@ public sealed record CompileRequest : PlanningRequest
     /// <inheritdoc cref="PlanRequest.IsForFutureRuns"/>
     public bool IsForFutureRuns { get; init; }
 
-    /// <summary>Whether every server and worker checks a step's <see cref="PlannedStep.ReadAssumption"/>, so that the plan can rely on it.</summary>
-    public bool CanDeferReadChecks { get; init; } = true;
-
     /// <summary>The requester's active read grants, which let a preview switch users. Plans that have any must not be cached.</summary>
     public ImmutableArray<Grant> ReadGrants { get; init; } = [];
 

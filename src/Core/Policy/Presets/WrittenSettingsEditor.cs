@@ -8,9 +8,6 @@ public static class WrittenSettingsEditor
 {
     private const string Section = "settings";
 
-    /// <summary>Returns the name of a setting in the policy that a cluster at the format level cannot read, or null.</summary>
-    public static string? FindUnreadable(PolicyData? policy, int formatLevel) => null;
-
     /// <summary>Returns the text with the policy's own values of its withheld settings.</summary>
     internal static string WriteWithheld(PolicyData policy)
     {

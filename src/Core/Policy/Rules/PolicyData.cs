@@ -223,15 +223,6 @@ public sealed class PolicyData
 
     internal ImmutableArray<DeclaredTool> Tools { get; init; } = [];
 
-    /// <summary>Whether the policy has a <c>tools</c> section, which servers and workers of earlier releases cannot read.</summary>
-    public bool DeclaresTools => !Tools.IsEmpty;
-
-    /// <summary>Whether an allow list entry has <c>arguments</c>, which servers and workers before format level 8 cannot read.</summary>
-    public bool LimitsArguments => AllowList.Any(entry => !entry.Arguments.IsEmpty);
-
-    /// <summary>Whether the policy allows all reads or has <c>except_reads</c>, which releases before format level 8 do not understand.</summary>
-    public bool RefersToAllReads => AllowList.Any(entry => entry.IsForAllReads) || Rules.Any(rule => rule.ExceptsReads);
-
     internal ImmutableArray<CommandRule> Rules { get; init; } = [];
 
     internal ImmutableArray<PolicyRequirement> Requirements { get; init; } = [];

@@ -25,8 +25,7 @@ public static class PolicySuggester
     private static readonly string[] PlaceholderPrefixes = ["steps.", "/value-from-step-", "value-from-step-"];
 
     /// <param name="readOnlyCommands">The commands that the user declares read-only, each as its first words, such as <c>ceph status</c>.</param>
-    public static PolicySuggestion Suggest(
-        SessionPlan plan, PolicyData active, IReadOnlyList<string> readOnlyCommands, bool canLimitArguments = true)
+    public static PolicySuggestion Suggest(SessionPlan plan, PolicyData active, IReadOnlyList<string> readOnlyCommands)
     {
         var profile = plan.EnvironmentProfile;
         var questions = plan.Steps.Where(step => step is { Omitted: null, Ask: null }).SelectMany(step => ListQuestions(step, profile)).ToList();

@@ -2,7 +2,6 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Prompts;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
@@ -28,7 +27,7 @@ public static class AdHocRunbookBuilder
     ];
 
     /// <summary>Builds a runbook from an ad hoc command. If the command is invalid, returns null and sets the refusal.</summary>
-    public static Runbook? BuildRunbook(AdHocCommand command, out Refusal? refusal, int formatLevel = FormatLevel.Newest)
+    public static Runbook? BuildRunbook(AdHocCommand command, out Refusal? refusal)
     {
         refusal = null;
         // Reject angle-bracket placeholders, which a shell would parse as two redirections.

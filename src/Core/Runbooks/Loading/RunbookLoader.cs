@@ -26,9 +26,6 @@ public enum RunbookFormat
 /// <param name="Problems">The errors in document order. At most 50 are listed, followed by a count of the rest.</param>
 public sealed record RunbookLoadResult(Runbook? Runbook, IReadOnlyList<RunbookProblem> Problems)
 {
-    /// <summary>The field that requires the highest format level.</summary>
-    public FormatLevelRequirement RequiredFormat { get; init; }
-
     /// <summary>
     /// The source line of each step, in step number order. A step from a used runbook has the line of the <c>use</c> step that includes it.
     /// </summary>

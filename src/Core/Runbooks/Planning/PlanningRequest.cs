@@ -1,6 +1,5 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Proof;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Clouds.Transfers;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -33,14 +32,8 @@ public abstract record PlanningRequest
     /// <summary>See <see cref="PlanRequest.SkippedHosts"/>. Plans that have any must not be cached.</summary>
     public ImmutableArray<string> SkippedHosts { get; init; }
 
-    /// <summary>The format level that every server and worker supports.</summary>
-    public int SharedFormatLevel { get; init; } = FormatLevel.Newest;
-
     /// <summary>Whether steps without a rollback can get an automatic one.</summary>
     public bool InfersRollbacks { get; init; }
-
-    /// <summary>The format level of the newest programs that hosts can preview and undo in this plan.</summary>
-    internal int ProgramLevel => Math.Clamp(SharedFormatLevel, FormatFeature.HostProbes, FormatLevel.Newest);
 
     /// <summary>Whether a change can get an undo that is <see cref="RollbackAction.IsOnlyOffered"/>, because it could also run without one.</summary>
     internal bool CanOfferUndo => IsAdHoc && AcceptsMissingRollback && !IsEmergency;
@@ -75,9 +68,6 @@ public abstract record PlanningRequest
     internal abstract ImmutableArray<DeclaredTool> Tools { get; }
 
     internal abstract IReadOnlySet<string> ShellBuiltins { get; }
-
-    /// <summary>Returns whether every server and worker knows the <see cref="FormatFeature"/>.</summary>
-    public bool Supports(int feature) => SharedFormatLevel >= feature;
 
     /// <summary>Returns whether the credential has a value in the run's environment, as far as that is known here.</summary>
     internal abstract bool HasCredential(string id);

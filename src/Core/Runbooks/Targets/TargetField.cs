@@ -30,9 +30,6 @@ public record TargetField<T>(string Name, ValueShape Shape, Func<T, object?> Get
     /// <summary>Whether the kind's own summary in the CLI and the console covers the field. Any other field gets a line when it is set.</summary>
     public bool IsInSummary { get; init; }
 
-    /// <summary>The format level from which the field can be set. An older server would ignore it, or drop it on its next update.</summary>
-    public int MinFormatLevel { get; init; }
-
     /// <summary>The position in lists of changed fields, which audit entries store. Fields with the same value keep their order.</summary>
     public int ChangeOrder { get; init; }
 
