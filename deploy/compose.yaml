@@ -46,6 +46,8 @@ x-worker: &worker
   # Steps are held by namespaces that the worker makes: seccomp must let it, and AppArmor's default for containers forbids the mounts.
   # On Ubuntu, first load the AppArmor profiles on the host (docs/reference/server-rules.md#worker-node-requirements).
   security_opt: ["no-new-privileges:true", "seccomp=seccomp/worker.json", "apparmor=unconfined", "systempaths=unconfined"]
+  # A worker that is told to stop finishes its running steps first.
+  stop_grace_period: 600s
   # A container cannot create a control group for each step, so prod steps share these limits.
   mem_limit: 4g
   memswap_limit: 4g

@@ -147,6 +147,27 @@ public sealed class HelmChartTests : IDisposable
     }
 
     [HelmFact]
+    public async Task Render_UpgradeHook_FollowsValuesAndCanBeDisabled()
+    {
+        const string values = "{upgrade: {image: registry.example/kubectl}, images: {pullSecrets: [{name: own}]}, api: {pod: {nodeSelector: {a: b}}}}";
+
+        var hooks = await RenderHooksAsync(values);
+
+        KubernetesFieldTests.ValidateManifests(hooks).ShouldBe(5);
+        var pod = hooks.Single(o => o.GetText("kind") == "Job").GetNode("spec/template/spec")!;
+        pod.GetItems("containers").ShouldAllBe(container => container.GetText("image") == "registry.example/kubectl");
+        (pod.GetText("imagePullSecrets/0/name"), pod.GetText("nodeSelector/a")).ShouldBe(("own", "b"));
+        (await RenderHooksAsync("upgrade: {stopOlderServers: false}")).ShouldBeEmpty();
+
+        // With --reuse-values, the values of an earlier chart lack the whole section.
+        var withoutDefaults = (await RenderHooksAsync("upgrade: null")).Single(o => o.GetText("kind") == "Job");
+        JsonNode.DeepEquals(withoutDefaults, (await RenderHooksAsync("")).Single(o => o.GetText("kind") == "Job")).ShouldBeTrue();
+
+        async Task<List<JsonNode>> RenderHooksAsync(string text) =>
+            (await _helm.RenderChartAsync(text, hasHooks: true)).FindAll(o => o.GetText("metadata/name") == "cavra-upgrade");
+    }
+
+    [HelmFact]
     public async Task Render_InvalidValue_ErrorNamesValue()
     {
         foreach (var (value, expectedError) in new[]

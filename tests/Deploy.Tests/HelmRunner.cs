@@ -15,10 +15,11 @@ internal sealed class HelmRunner(string folder)
         new IsolatedShell(folder, path: LocalInstallFolder).RunCommandAsync("helm " + arguments);
 
     /// <summary>Renders the chart with these values and returns the Kubernetes objects.</summary>
-    internal async Task<List<JsonNode>> RenderChartAsync(string values = "", string? chart = null)
+    internal async Task<List<JsonNode>> RenderChartAsync(string values = "", string? chart = null, bool hasHooks = false)
     {
         await File.WriteAllTextAsync(Path.Combine(folder, "values.yaml"), values);
-        var (code, output) = await RunHelmAsync($"template cavra '{chart ?? DeployFiles.GetPath("helm/cavra")}' --values values.yaml 2>errors");
+        var options = hasHooks ? "" : "--no-hooks";
+        var (code, output) = await RunHelmAsync($"template cavra '{chart ?? DeployFiles.GetPath("helm/cavra")}' {options} -f values.yaml 2>errors");
         code.ShouldBe(0, await File.ReadAllTextAsync(Path.Combine(folder, "errors")));
         return [.. DeployFiles.ParseYaml(output).Where(o => o is JsonObject)];
     }

@@ -20,6 +20,9 @@ public class KubernetesFieldTests
         ["NetworkPolicy"] = DeserializeStrict<V1NetworkPolicy>,
         ["ConfigMap"] = DeserializeStrict<V1ConfigMap>,
         ["Ingress"] = DeserializeStrict<V1Ingress>,
+        ["Job"] = DeserializeStrict<V1Job>,
+        ["Role"] = DeserializeStrict<V1Role>,
+        ["RoleBinding"] = DeserializeStrict<V1RoleBinding>,
     };
 
     [Fact]

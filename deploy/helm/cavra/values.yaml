@@ -66,6 +66,13 @@ worker:
   volumes: []
   volumeMounts: []
 
+# If a release has a new data format, a job stops the old servers before the upgrade (docs/guides/upgrades.md).
+upgrade:
+  # The job needs a Role. Without the job, delete the silos and API hosts yourself.
+  stopOlderServers: true
+  # Its entry point must be kubectl.
+  image: registry.k8s.io/kubectl:v1.36.4
+
 # The port for workers of other machines: their certificates end at the hosts, so no Ingress is for it.
 agents:
   # LoadBalancer or NodePort lets them in, from where `from` says.

@@ -2,7 +2,8 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: cavra-api
-  labels: { app.kubernetes.io/name: cavra-api }
+  # An upgrade first deletes the servers of an older data format (docs/guides/upgrades.md).
+  labels: { app.kubernetes.io/name: cavra-api, cavra.io/data-format: "13" }
 spec:
   # The HorizontalPodAutoscaler's from then on.
   replicas: 2

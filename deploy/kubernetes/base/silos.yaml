@@ -3,7 +3,8 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: cavra-silo
-  labels: { app.kubernetes.io/name: cavra-silo }
+  # An upgrade first deletes the servers of an older data format (docs/guides/upgrades.md).
+  labels: { app.kubernetes.io/name: cavra-silo, cavra.io/data-format: "13" }
 spec:
   replicas: 3
   serviceName: cavra-silo

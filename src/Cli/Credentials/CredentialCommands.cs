@@ -122,7 +122,7 @@ internal static class CredentialCommands
     private static Command CreateRekeyCommand(CliContext context) =>
         new Command("rekey",
             "Re-encrypt all saved credentials with the server's newest encryption key (see "
-                + "docs/guides/upgrades.md)").WithApiHandler(context, "admin", async call =>
+                + "docs/guides/key-rotation.md)").WithApiHandler(context, "admin", async call =>
         {
             // The route declares no idempotency key, but it is safe to repeat, and a key makes the client retry after a lost response.
             var request = new ApiCall(HttpMethod.Post, call.Client.Admin.Rekey.Path)

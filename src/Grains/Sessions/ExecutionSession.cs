@@ -60,6 +60,7 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
         ShellStateProtector protector,
         IExternalPolicyEngine secondEvaluator,
         IChangeRecordReader changeRecords,
+        IWorkerStore workers,
         SessionTelemetry? telemetry = null,
         WallClock? wallClock = null,
         IEventPublisher? publisher = null,
@@ -70,7 +71,8 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
     {
         (_publisher, _stepChecks) = (publisher, stepChecks);
         _context = new(new(this.GetPrimaryKeyLong()), GrainFactory, time, options, log, wallClock);
-        _stored = new(_context, journal, this, telemetry, hasSecondEvaluator: secondEvaluator.IsConfigured, protector, stepChecks, grants, folders);
+        _stored = new(
+            _context, journal, this, telemetry, hasSecondEvaluator: secondEvaluator.IsConfigured, protector, stepChecks, grants, folders, workers);
         _deadlines = new(_context, _stored, this, OnTimerTickAsync, DelayDeactivation);
         _targets = new(_context, _stored, targets);
         _dispatch = new(_context, _stored, _targets);

@@ -81,7 +81,7 @@ internal sealed class SessionEffectRunner(
         // On reconnect, check for writes by another activation so that no obsolete frame is resent. On loss no check is needed, because a
         // stale append conflicts.
         if (_workerUpdate is { } update
-            && await (update is SessionInput.WorkerReconnected ? stored.TryReloadIfChangedAsync() : stored.TryEnsureLoadedAsync()))
+            && await (update is SessionInput.WorkerReconnected ? stored.TryReloadWithWorkerAsync() : stored.TryEnsureLoadedAsync()))
         {
             if (
                 stored.Current is null

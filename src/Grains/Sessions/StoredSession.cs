@@ -10,6 +10,7 @@ using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Grains.Sessions;
 
@@ -23,7 +24,8 @@ internal sealed partial class StoredSession(
     ShellStateProtector protector,
     IStepCheckSource stepChecks,
     IGrantStore grants,
-    FolderIndexLoader? folders
+    FolderIndexLoader? folders,
+    IWorkerStore workers
 )
 {
     // A read that only an older grant covers asks for approval.
@@ -105,6 +107,24 @@ internal sealed partial class StoredSession(
         return await TryEnsureLoadedAsync();
     }
 
+    /// <summary>Reloads the session if it has changed, and checks its worker's format again. Returns false if the store cannot be read.</summary>
+    public async ValueTask<bool> TryReloadWithWorkerAsync()
+    {
+        if (!await TryReloadIfChangedAsync()) return false;
+        if (Current is not { Ended: false } session) return true;
+        try
+        {
+            var isOutdated = await IsWorkerOutdatedAsync(session);
+            Current = MarkWorker(Current, isOutdated);
+            return true;
+        }
+        catch (StoreUnavailableException e)
+        {
+            SessionLog.LogLoadFailed(context.Log, e, context.Id);
+            return false;
+        }
+    }
+
     /// <summary>Returns the session as it is stored. It leaves the in-memory copy alone, so it is safe while another turn commits.</summary>
     /// <exception cref="StoreUnavailableException">The store cannot be read.</exception>
     public async Task<Session?> ReadLatestAsync()
@@ -177,6 +197,14 @@ internal sealed partial class StoredSession(
     private static DateTimeOffset TruncateToMilliseconds(DateTimeOffset timestamp) =>
         new(timestamp.UtcTicks - (timestamp.UtcTicks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero);
 
+    // The dispatcher assigns no outdated worker, so only an upgrade can make the assigned one outdated.
+    private async Task<bool> IsWorkerOutdatedAsync(Session session) =>
+        session.Placement.Worker is { } id && await workers.LoadWorkerAsync(id) is { } worker
+        && WorkerFormat.FindMismatch(worker.Registration.Labels) is not null;
+
+    private static Session MarkWorker(Session session, bool isOutdated) =>
+        session.Placement.IsOutdated == isOutdated ? session : session with { Placement = session.Placement with { IsOutdated = isOutdated } };
+
     /// <summary>The check before each step analyzes the scripts in the plan's folders.</summary>
     private async Task LoadFoldersAsync(TenantId tenant, SessionPlan plan) =>
         _folders = folders is null ? null : await folders.LoadAsync(tenant, plan, CancellationToken.None);
@@ -189,7 +217,7 @@ internal sealed partial class StoredSession(
             var history = loadHistory is null ? await journal.LoadHistoryAsync(context.Id) : await loadHistory();
             var loaded = history is null ? null : SessionHistoryFold.ReplayEvents(history);
             if (loaded is { Ended: false }) await LoadFoldersAsync(loaded.Tenant, loaded.Plan);
-            Current = loaded;
+            Current = loaded is { Ended: false } ? MarkWorker(loaded, await IsWorkerOutdatedAsync(loaded)) : loaded;
             if (Current is { Ended: false }) Current = DeadlineCorrector.Correct(Current, context.UtcNow, context.Options);
             _lastHash = history is null ? default : history.Events[^1].Hash;
             var restoreId = Current is { Ended: false } && history!.RestoreId != Current.RestoreId ? history.RestoreId : null;

@@ -15,7 +15,7 @@ public sealed partial class PostgresStorage
     /// normal operation.
     /// </summary>
     /// <param name="replay">Rebuilds a session view from its history with the session state machine. Used for <c>at=</c> queries.</param>
-    /// <exception cref="StorageStartException">The database is missing, unreachable, too old, or newer than this version of Cavra.</exception>
+    /// <exception cref="StorageStartException">The database is missing, unreachable, too old, newer, or in use by an older server.</exception>
     public static async Task<PostgresStorage> OpenAsync(
         string connectionString, StorageOptions options, Func<SessionHistory, SessionView?> replay, TimeProvider time, ILoggerFactory loggerFactory,
         CancellationToken cancellationToken = default)
@@ -80,8 +80,10 @@ public sealed partial class PostgresStorage
     {
         var logger = loggerFactory.CreateLogger("Cavra.Actors.Storage.Schema");
         var usedDirectory = options.KeepsInstallation && Directory.Exists(options.WitnessDirectory) ? options.WitnessDirectory : null;
-        var layout = await SchemaMigrator.ApplyMigrationsAsync(
-            ownerConnectionString, SchemaMigrator.EmbeddedMigrations, logger, cancellationToken, usedDirectory);
+        var layout = await new DataFormatGuard(ownerConnectionString, options.OlderServerTimeout, logger).MigrateAloneAsync(
+            () => SchemaMigrator.ApplyMigrationsAsync(
+                ownerConnectionString, SchemaMigrator.EmbeddedMigrations, logger, cancellationToken, usedDirectory),
+            cancellationToken);
         var failover = options.ClusterId is null ? null : await StartFailoverGuardAsync(new(ownerConnectionString, layout, options, logger));
         var splitter = await PackedEventRowSplitter.StartAsync(ownerConnectionString, layout, logger, time, cancellationToken);
         return new(new StorageConnections(getConnectionString, options, layout, failover), replay, time, loggerFactory)

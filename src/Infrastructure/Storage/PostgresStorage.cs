@@ -110,7 +110,6 @@ public sealed partial class PostgresStorage : IAsyncDisposable
         Audit = new AuditLog(Database);
         Idempotency = new IdempotencyStore(Database, connections.Options.IdempotencyLifetime, time);
         Subjects = new(Database);
-        FormatLevels = new(Database);
         ConsoleKeys = new(connections);
         Credentials = new CredentialStore(Database);
         SealedRows = new SealedValueRowStore(Database);
@@ -220,8 +219,7 @@ public sealed partial class PostgresStorage : IAsyncDisposable
 
     public EntraSubjectStore EntraSubjects => new(this);
 
-    /// <summary>Tracks the format level that each server and worker supports.</summary>
-    public FormatLevelStore FormatLevels { get; }
+    public ClusterMemberReader ClusterMembers => new(Database);
 
     public KnownServerStore Servers => new(Database);
 

@@ -74,6 +74,9 @@ public sealed record StorageOptions
     /// <summary>Masks the secrets in commands before they are indexed for search. Without it, nothing is indexed in the background.</summary>
     public Func<string, string>? MaskSecrets { get; init; }
 
+    /// <summary>How long a starting server waits for servers of an older data format to stop.</summary>
+    public TimeSpan OlderServerTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>How long delivered notifications are retained.</summary>
     public TimeSpan DeliveredLifetime { get; init; } = TimeSpan.FromDays(7);
 

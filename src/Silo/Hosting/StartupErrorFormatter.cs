@@ -17,7 +17,8 @@ public static class StartupErrorFormatter
     /// <param name="settings">The settings, or null if they have not been read yet.</param>
     public static string? FormatError(Exception error, ServerSettings? settings) => error switch
     {
-        SettingException or VaultSettingException or StorageStartException or PolicyDataException => error.Message,
+        SettingException or VaultSettingException or PolicyDataException => error.Message,
+        StorageStartException storage => $"{storage.Message} ({storage.Code})",
         SealedValueException secret => $"{secret.Message} ({secret.Code})",
         IOException { InnerException: AddressInUseException } or AddressInUseException => ExplainPortInUse(error, settings?.Listeners ?? []),
         IOException { InnerException: SocketException cause } => ExplainBindFailure(cause, settings?.Listeners ?? []),

@@ -12,6 +12,9 @@ internal sealed class ServerRoster(SiloStorage storage, SiloSettings settings, T
     public async Task<ImmutableArray<KnownServer>> ListAsync(CancellationToken cancellationToken) =>
         settings.Cluster.IsShared ? await storage.Storage.Servers.ListAsync(cancellationToken) : [];
 
+    public Task<ImmutableArray<FormatMember>> ListMembersAsync(CancellationToken cancellationToken) =>
+        storage.Storage.ClusterMembers.ListAsync(cancellationToken);
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (!settings.Cluster.IsShared) return;

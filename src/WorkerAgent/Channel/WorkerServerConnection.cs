@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Assignments;
@@ -186,8 +185,7 @@ internal sealed partial class WorkerServerConnection(
             MaxConcurrency = options.MaxConcurrency,
             Labels = ImmutableSortedDictionary<string, string>
                 .Empty.Add(AgentRegistration.MaxWaitingLabel, options.MaxWaiting.ToString(CultureInfo.InvariantCulture))
-                .Add(FormatLevel.Label, FormatLevel.Newest.ToString(CultureInfo.InvariantCulture))
-                .Add(PlanFormatVersion.Label, PlanFormatVersion.Current)
+                .AddRange(WorkerFormat.Labels)
                 .AddRange(options.IdentityLabels)
                 .Add(AgentRegistration.ResumesLabel, "true")
                 .AddRange(health.CreateLabels())

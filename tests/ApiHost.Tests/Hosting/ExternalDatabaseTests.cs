@@ -34,7 +34,7 @@ public sealed class ExternalDatabaseTests
         var error = await Should.ThrowAsync<StorageStartException>(
             () => TestApiServer.StartAsync(mapConnectionString: _ => first.OwnerConnectionString));
         error.Code.ShouldBe("database_in_use");
-        ApiStartupErrorFormatter.FormatKnownError(error, null).ShouldBe(error.Message);
+        ApiStartupErrorFormatter.FormatKnownError(error, null).ShouldBe($"{error.Message} (database_in_use)");
     }
 
     [Fact]

@@ -117,6 +117,14 @@ internal sealed class TestWorker : IAsyncDisposable
     public static Task<TestWorker> ReconnectAsync(TestApiServer host, TestWorker previous) =>
         RegisterAndConnectAsync(host, previous.Id, previous.Tls, "cavra.agent.batch.v1", CreateRegistration());
 
+    /// <summary>Connects a worker again with other labels, as after an upgrade.</summary>
+    public static Task<TestWorker> ReconnectAsync(TestApiServer host, TestWorker previous, IReadOnlyDictionary<string, string> labels)
+    {
+        var registration = JsonSerializer.SerializeToNode(CreateRegistration())!;
+        registration["labels"] = JsonSerializer.SerializeToNode(labels);
+        return RegisterAndConnectAsync(host, previous.Id, previous.Tls, "cavra.agent.batch.v1", registration);
+    }
+
     private static async Task<TestWorker> RegisterAndConnectAsync(
         TestApiServer host, string id, SslClientAuthenticationOptions tls, string? protocol, object registration)
     {

@@ -79,7 +79,7 @@ public sealed class ReleaseTests : IDisposable
 
         code.ShouldBe(0, output);
         output.ShouldStartWith("# Cavra Actors 1.4.0\n");
-        output.ShouldContain("| The previous release | Upgrade one server at a time");
+        output.ShouldContain("| The same data format | Servers can be replaced one at a time");
         output.ShouldContain("## 1.4.0\n\n### Required actions\n\n- Back up.\n");
         output.Contains("## 1.3.0\n\n- Middle.", StringComparison.Ordinal).ShouldBe(includesSkippedRelease, output);
         output.ShouldNotContain("Oldest");

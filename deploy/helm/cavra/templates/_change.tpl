@@ -104,3 +104,14 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{- define "cavra.upgradeMetadata" -}}
+name: cavra-upgrade
+labels:
+  app.kubernetes.io/name: cavra-upgrade
+  {{- include "cavra.labels" .root | nindent 2 }}
+annotations:
+  helm.sh/hook: pre-upgrade
+  helm.sh/hook-weight: {{ .weight | quote }}
+  helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+{{- end }}

@@ -48,6 +48,8 @@ internal static class WorkerDiagnostics
         DiagnosticCheck Warn(string detail, string fix) => new("worker", DiagnosticStatus.Warning, detail, fix) { Subject = id };
         var service = new ServiceCommands(worker.Labels.GetValueOrDefault(WorkerSandboxRules.PlatformLabel), $"cavra-worker@{id}", id);
         string SetPolicy(string value) => service.Set($"CAVRA_WORKER__POLICY={value}", $"/etc/cavra/workers/{id}/worker.env");
+        if (worker.State == WorkerState.Draining && WorkerFormat.FindMismatch(worker.Labels) is { } mismatch)
+            return Warn($"gets no new work, because it {mismatch}", service.Upgrade);
         if (worker.State == WorkerState.Draining)
             return Warn($"is draining: {worker.Reason}", $"cavra worker undrain {id} --reason \"Back in service\"");
         if (!WorkerAcceptancePredictor.IsAvailable(worker))

@@ -5,10 +5,8 @@ using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 
-/// <summary>
-/// Handles <c>GET /api/v1/cluster</c>, which lists the release of each server and worker and the format level that all of them support.
-/// </summary>
-internal sealed class ClusterEndpoints(IClusterFormat format, IServerRoster roster)
+/// <summary>Handles <c>GET /api/v1/cluster</c>, which lists the release and data format of each server and worker.</summary>
+internal sealed class ClusterEndpoints(IServerRoster roster)
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes
@@ -24,14 +22,14 @@ internal sealed class ClusterEndpoints(IClusterFormat format, IServerRoster rost
     {
         if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return;
         var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        var members = await format.GetMembersAsync(context.RequestAborted);
+        var members = await roster.ListMembersAsync(context.RequestAborted);
         var servers = await roster.ListAsync(context.RequestAborted);
         var missing = servers.Where(server => server.IsMissing).Select(server => server.Name).ToImmutableArray();
 
         // The connections of a lost machine stay open for a long time.
         members = members.RemoveAll(member => member.Kind == "host" && missing.Contains(member.Name));
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new ClusterStatus(
-            format.Level,
+            FormatLevel.Newest,
             FormatLevel.Newest,
             [.. members.Select(m => m.Tenants.IsEmpty || m.Tenants.Contains(tenant) ? m : m with { Name = "(another tenant)" })],
             missing.IsEmpty ? null : missing));

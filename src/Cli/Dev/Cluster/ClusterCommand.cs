@@ -63,15 +63,14 @@ internal static class ClusterCommand
 
     private static Command CreateStatusCommand(CliContext context)
     {
-        var command = new Command("status", "Show server and worker versions, and any upgrades needed to enable new features");
+        var command = new Command("status", "Show the release of each server and worker, and which ones need an upgrade");
         return command.WithApiHandler(context, "admin", async call =>
         {
             var cluster = await call.Client.Cluster.GetAsync(call.CancellationToken);
             if (call.Printer.TryPrintJson(cluster)) return ExitCodes.Ok;
-            var latestFormat = cluster.Newest;
-            var outdatedMembers = cluster.Members.Where(m => m.Format < latestFormat).ToList();
+            var outdatedMembers = cluster.Members.Where(m => m.Format < cluster.Newest).ToList();
             call.Printer.PrintFields(
-                ("data format", $"version {cluster.Format} (latest supported: {latestFormat})"),
+                ("data format", $"version {cluster.Format}"),
                 ("missing", string.Join(", ", cluster.MissingServers)),
                 ("needs upgrade", string.Join(", ", outdatedMembers.Select(m => $"{Kind(m)} {m.Name} ({FormatRelease(m)})"))));
             call.Printer.PrintTable(
@@ -94,7 +93,7 @@ internal static class ClusterCommand
 
     private static string Kind(FormatMember member) => member.Kind == "host" ? "server" : member.Kind;
 
-    private static string FormatRelease(FormatMember member) => member.Release is { Length: > 0 } release ? release : "an earlier release";
+    private static string FormatRelease(FormatMember member) => member.Release is { Length: > 0 } release ? release : "unknown";
 
     private static Option<int> CreateCountOption(string name, string description, int min = 1, int defaultValue = 2)
     {

@@ -51,6 +51,9 @@ public sealed record DispatchRequest
 
     /// <summary>The workers to choose from, if any of them is eligible. The dispatcher remembers its choice for <see cref="Targets"/>.</summary>
     [Id(792)] public ImmutableArray<WorkerId> Candidates { get; init; }
+
+    /// <summary>Whether the run has left <see cref="ApprovedFor"/> only because that worker needs an upgrade, and so waits briefly for it.</summary>
+    [Id(1390)] public bool AwaitsUpgrade { get; init; }
 }
 
 /// <summary>

@@ -5,6 +5,9 @@ public interface IServerRoster
 {
     /// <summary>Returns no servers if this one is not in a cluster.</summary>
     Task<ImmutableArray<KnownServer>> ListAsync(CancellationToken cancellationToken);
+
+    /// <summary>Returns the servers that are connected to the database, and the workers that are online.</summary>
+    Task<ImmutableArray<FormatMember>> ListMembersAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>A server that has run in the cluster.</summary>

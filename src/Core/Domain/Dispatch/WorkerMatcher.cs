@@ -23,7 +23,8 @@ internal static class WorkerMatcher
 
     /// <summary>Returns the first rule that the worker fails, or null if it is eligible. Ignores load.</summary>
     public static UnmetRule? FindUnmetRule(WorkerView worker, DispatchRequest request, DateTimeOffset now) =>
-        CheckTenantAndEngine(worker, request) ?? CheckRequirements(worker, request) ?? CheckHealth(worker, now) ?? CheckAvailability(worker, request);
+        CheckTenantAndEngine(worker, request) ?? CheckFormat(worker) ?? CheckRequirements(worker, request) ?? CheckHealth(worker, now)
+        ?? CheckAvailability(worker, request);
 
     /// <summary>Like <see cref="FindUnmetRule"/>, but also checks capacity last. Used for explanations shown to users.</summary>
     public static UnmetRule? FindUnmetRuleIncludingCapacity(WorkerView worker, DispatchRequest request, DateTimeOffset now) =>
@@ -52,6 +53,10 @@ internal static class WorkerMatcher
             ? new("engine", "is the server's built-in worker, which accepts only runs started with worker orchestration turned off")
             : null;
     }
+
+    // Comes before the requirements, because the upgrade can add a missing capability.
+    private static UnmetRule? CheckFormat(WorkerView worker) =>
+        worker.State is WorkerState.Draining && WorkerFormat.FindMismatch(worker.Labels) is { } mismatch ? new("draining", mismatch) : null;
 
     private static UnmetRule? CheckRequirements(WorkerView worker, DispatchRequest request)
     {

@@ -12,6 +12,9 @@ namespace Cavra.Actors.Domain.Dispatch;
 /// </summary>
 internal sealed class WorkerRoster
 {
+    /// <summary>How long a run waits for its own worker to be upgraded. Any other worker lacks the run's approval and files.</summary>
+    public static readonly TimeSpan UpgradeTimeout = TimeSpan.FromMinutes(1);
+
     /// <summary>The match cache is cleared when it reaches this size.</summary>
     private const int MaxCachedMatches = 1_000;
 
@@ -91,6 +94,7 @@ internal sealed class WorkerRoster
     {
         var matches = GetMatchingWorkers(pending, now);
         var request = pending.Request;
+        if (request.AwaitsUpgrade && now < request.QueuedAt + UpgradeTimeout && FindApprovedWorker(pending, now) is null) return null;
         if (!request.Candidates.IsDefault && Array.FindAll(matches.Preferred, w => request.Candidates.Contains(w.Id)) is [_, ..] candidates)
             return FindLeastLoaded(candidates);
 

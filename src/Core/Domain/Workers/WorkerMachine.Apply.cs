@@ -1,5 +1,5 @@
 using Cavra.Actors.Identity;
-using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Workers;
 
@@ -68,7 +68,7 @@ internal static partial class WorkerMachine
         status with
         {
             Registration = e.Registration,
-            OutdatedReason = PlanFormatVersion.FindIncompatibility(e.Registration),
+            OutdatedReason = WorkerFormat.FindMismatch(e.Registration.Labels),
             Registered = true,
             RegisteredAt = status.Registered ? status.RegisteredAt : e.At,
             DrainReason = status is { DrainReason: SelfDrainReason, IsDrainKept: false } ? null : status.DrainReason,

@@ -1,7 +1,6 @@
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Workers;
@@ -49,7 +48,7 @@ internal static class WorkerProjection
 
     /// <summary>
     /// Returns whether the view is older than the known one. A gap of <see cref="MaxReorderingWindow"/> or more is not treated as stale, because it
-    /// indicates a wrong clock or a server that sends no timestamp.
+    /// indicates a wrong clock.
     /// </summary>
     public static bool IsStaleView(WorkerView view, WorkerView? known) =>
         known is not null && view.AsOf < known.AsOf && known.AsOf - view.AsOf < MaxReorderingWindow;
@@ -81,7 +80,7 @@ internal static class WorkerProjection
         var status = new WorkerStatus
         {
             Registration = record.Registration,
-            OutdatedReason = PlanFormatVersion.FindIncompatibility(record.Registration),
+            OutdatedReason = WorkerFormat.FindMismatch(record.Registration.Labels),
             Registered = record.Registered,
             RegisteredAt = record.RegisteredAt,
             DrainReason = record.State == WorkerState.Draining || record.IsDrainKept ? record.Reason ?? "draining" : null,
@@ -105,9 +104,9 @@ internal static class WorkerProjection
         { Registered: false } => "unregistered",
         { IsSilent: true } => string.Create(CultureInfo.InvariantCulture, $"no heartbeat for {timing.OfflineTimeout.TotalSeconds:0.###} s"),
         { IsFaulted: true } => "the worker reported an internal fault",
+        { OutdatedReason: { } outdated } => outdated,
         { IsDrainKept: true } => $"{status.DrainReason}; kept across restarts",
         { IsDraining: true } => status.DrainReason,
-        { OutdatedReason: { } outdated } => outdated,
         { Channel: null } => "not connected",
         _ => null,
     };

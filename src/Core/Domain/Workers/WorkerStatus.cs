@@ -24,10 +24,7 @@ internal sealed record WorkerStatus
 
     // In-memory state.
 
-    /// <summary>
-    /// The reason that the worker cannot run this release's plans, or null if it can. An outdated worker finishes its sessions but gets no
-    /// new ones.
-    /// </summary>
+    /// <summary>Set if the worker has another data format. It finishes its running steps, but gets no new work.</summary>
     public string? OutdatedReason { get; init; }
 
     /// <summary>The time of the last heartbeat, registration or grain activation. The offline timeout is measured from this time.</summary>

@@ -16,6 +16,13 @@ public sealed record ServiceCommands(string? Platform, string Unit, string Name)
         _ => $"sudo systemctl restart {Unit}",
     };
 
+    public string Upgrade => Platform switch
+    {
+        Kubernetes => "helm upgrade cavra cavra-*.tgz --reuse-values",
+        Docker => "docker compose up --detach --build --timeout 600",
+        _ => "sudo apt install ./cavra_*.deb  # on each machine with the older release",
+    };
+
     /// <summary>Shows what is wrong with a worker. It must be run where the worker is.</summary>
     public string Diagnose => Platform is null ? "sudo cavra doctor  # on its machine" : SearchLog("fix");
 

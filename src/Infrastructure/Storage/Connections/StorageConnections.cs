@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.Storage.Failover;
-using Cavra.Actors.Storage.Operations;
 using Cavra.Actors.Storage.Schema;
 using Npgsql;
 
@@ -155,7 +154,7 @@ internal sealed class StorageConnections : IAsyncDisposable
         CancellationTimeout = 500,
         TcpKeepAlive = true,
         IncludeErrorDetail = false,
-        ApplicationName = FormatLevelStore.FormatApplicationName(Options.ServerName),
+        ApplicationName = ServerApplicationName.Format(Options.ServerName),
     };
 
 #pragma warning disable CA2100 // Quoted names.

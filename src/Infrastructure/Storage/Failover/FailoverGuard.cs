@@ -1,4 +1,5 @@
 using System.Data;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Schema;
 using Microsoft.Extensions.Logging;
@@ -14,6 +15,9 @@ internal sealed partial class FailoverGuard(string ownerConnectionString, Databa
     : IAsyncDisposable
 {
     private const long NoTimeline = -1;
+
+    // Stands for the timeline if the data was upgraded while this server was frozen or cut off. Real timelines have 32 bits.
+    private const long Upgraded = long.MaxValue;
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan VouchInterval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
@@ -37,12 +41,16 @@ internal sealed partial class FailoverGuard(string ownerConnectionString, Databa
     internal PrimaryLocator Primary { get; } = new();
 
     /// <summary>The query that each new connection runs before it switches roles, for <see cref="EnsureAdmitted"/>.</summary>
-    internal string AdmissionSql =>
-        $"SELECT t FROM {_schema}.current_timeline() t WHERE NOT EXISTS (SELECT FROM {_schema}.commit_witnesses WHERE timeline <> t);";
+    internal string AdmissionSql => $"""
+        SELECT CASE WHEN (SELECT format_level FROM {_schema}.installation) > {FormatLevel.Newest} THEN {Upgraded} ELSE t END
+        FROM {_schema}.current_timeline() t WHERE NOT EXISTS (SELECT FROM {_schema}.commit_witnesses WHERE timeline <> t);
+        """;
 
     /// <summary>Also refuses a standby, because its pooled connections would survive a promotion unchecked.</summary>
     internal void EnsureAdmitted(object? timeline)
     {
+        if (timeline is Upgraded)
+            throw new NpgsqlException("database_newer: A newer release of Cavra has upgraded this database. Upgrade this server.");
         if (timeline is not long current || current != Volatile.Read(ref _admittedTimeline))
             throw new NpgsqlException("The database is a standby, or the servers are still checking it for lost commits.");
     }

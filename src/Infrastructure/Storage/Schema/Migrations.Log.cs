@@ -7,6 +7,12 @@ internal static partial class SchemaMigratorLog
     [LoggerMessage(3000, LogLevel.Information, "Applied migration {Name}")]
     internal static partial void LogMigrationApplied(this ILogger logger, string name);
 
+    [LoggerMessage(5519, LogLevel.Warning, "waiting for servers of an older data format to stop; upgrade or stop them: {Servers}")]
+    internal static partial void LogWaitingForOlderServers(this ILogger logger, string servers);
+
+    [LoggerMessage(5520, LogLevel.Information, "upgraded the data from format {From} to {To}; older servers can no longer start")]
+    internal static partial void LogFormatRaised(this ILogger logger, int from, int to);
+
     [LoggerMessage(5521, LogLevel.Information, "creating index {Name} in the background; list queries that use it will be slow until it is ready")]
     internal static partial void LogCreatingIndex(this ILogger logger, string name);
 

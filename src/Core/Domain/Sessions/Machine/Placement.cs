@@ -66,11 +66,14 @@ internal sealed record Placement
     /// <summary>Whether the assigned worker became unreachable while no step was running.</summary>
     public bool Lost { get; init; }
 
+    /// <summary>Whether the worker has another data format. It comes from the worker's registration, not from an event.</summary>
+    public bool IsOutdated { get; init; }
+
     /// <summary>Whether a worker is assigned, even if it is not ready yet.</summary>
     public bool HasWorker => Kind is PlacementKind.Offered or PlacementKind.Held;
 
     /// <summary>Whether a command can be sent to the worker.</summary>
-    public bool Ready => Kind == PlacementKind.Held && !Lost;
+    public bool Ready => Kind == PlacementKind.Held && !Lost && !IsOutdated;
 }
 
 /// <summary>A finished assignment, retained so that its database row can be closed and the worker notified.</summary>

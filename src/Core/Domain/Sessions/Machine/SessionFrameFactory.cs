@@ -137,7 +137,8 @@ internal static class SessionFrameFactory
         InProcess = !session.UseWorkers,
         Avoid = session.Avoid,
         QueuedAt = session.Placement.Since,
-        ApprovedFor = session.Placement.Move is null ? ApprovalGateEvaluator.GetApprovedWorker(session) ?? FindWorkerWithFiles(session) : null,
+        ApprovedFor = FindPreferredWorker(session),
+        AwaitsUpgrade = session.Former?.Placement is { IsOutdated: true } former && former.Worker == FindPreferredWorker(session),
         Segment = SegmentRules.FindRequiredSegment(session.Plan.Steps) ?? session.Placement.Move?.Segment,
         Targets = WorkerMoveRules.ListTargets(session),
         Candidates = session.Placement.Move is { Candidates.IsEmpty: false } move ? move.Candidates : default,
@@ -146,9 +147,24 @@ internal static class SessionFrameFactory
             : null,
     };
 
-    /// <summary>Returns the worker that has the files of a notebook's earlier blocks, unless it has already failed this session.</summary>
-    private static WorkerId? FindWorkerWithFiles(Session session) =>
-        session.Plan.Steps is [{ Terminal.Worker: { } worker }] && !session.Avoid.Contains(worker) ? worker : null;
+    private static WorkerId? FindPreferredWorker(Session session) =>
+        session.Placement.Move is null ? ApprovalGateEvaluator.GetApprovedWorker(session) ?? FindWorkerWithFiles(session) : null;
+
+    /// <summary>
+    /// Returns the worker that has the files of a notebook's earlier blocks, or of the steps that ran before its upgrade, unless it has already
+    /// failed this session.
+    /// </summary>
+    private static WorkerId? FindWorkerWithFiles(Session session)
+    {
+        var worker = session switch
+        {
+            { Plan.Steps: [{ Terminal.Worker: { } notebookWorker }] } => notebookWorker,
+            { Former.Placement: { IsOutdated: true } former }
+                when session.Steps.Any(step => step.Settled.Any(run => run.Assignment == former.Assignment)) => former.Worker,
+            _ => null,
+        };
+        return worker is { } id && !session.Avoid.Contains(id) ? id : null;
+    }
 
     /// <summary>Returns the grain key of the session's dispatcher.</summary>
     public static string GetDispatcherKey(Session session) => DispatchKeys.ForEnvironment(session.Tenant, session.Plan.Environment);

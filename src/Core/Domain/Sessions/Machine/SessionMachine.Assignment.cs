@@ -11,7 +11,7 @@ internal static partial class SessionMachine
     /// <summary>Queues the session for a worker. A session that is rolling back stays in the rollback state.</summary>
     private static void QueueForWorker(SessionTurn turn, string? detail = null) => turn.EmitEvent(new SessionQueued
     {
-        Detail = detail,
+        Detail = detail ?? (turn.Session.Placement is { IsOutdated: true, Worker: var worker } ? $"worker {worker} runs another release" : null),
         To = turn.Session.State == SessionState.Rollback ? null : SessionState.Queued,
         GiveUpAt = turn.Now + turn.Options.QueueTimeout,
     });
@@ -68,9 +68,21 @@ internal static partial class SessionMachine
         }
 
         if (WindowRules.IsMissed(turn.Session, turn.DecisionContext)) return FailForMissedWindow(turn);
+        if (turn.Session.Placement.IsOutdated) return LeaveOutdatedWorker(turn);
         turn.MarkWorkerReady();
         if (turn.Session.State == SessionState.Rollback) ResumeRollbackOnWorker(turn);
         else AdvanceSession(turn, ignoreRetryDelay: true);
+        return turn.ToAcceptedDecision();
+    }
+
+    /// <summary>Returns whether the run waits between steps, as for a lock or a retry, and so keeps an outdated worker from restarting.</summary>
+    private static bool IsIdleOnOutdatedWorker(Session session) =>
+        session is { State: SessionState.Executing, Run: null, Placement: { Kind: PlacementKind.Held, IsOutdated: true } }
+        && !session.Steps.Any(step => step.AwaitsOpinion);
+
+    private static SessionDecision LeaveOutdatedWorker(SessionTurn turn)
+    {
+        QueueForWorker(turn);
         return turn.ToAcceptedDecision();
     }
 

@@ -17,6 +17,7 @@ internal static partial class SessionMachine
     {
         if (session.Ended) return null;
         var placement = session.Placement;
+        if (IsIdleOnOutdatedWorker(session)) return new(session.LastAt, IsWorkerDeadline: false);
         if (session.Run is { } execution)
             return new(execution.Stop?.StopBy ?? execution.ResultBy, IsWorkerDeadline: true);
         return session.State switch

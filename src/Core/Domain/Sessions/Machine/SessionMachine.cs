@@ -40,6 +40,7 @@ internal static partial class SessionMachine
         CommandReceived(var command) when LockTakeoverRules.MustReacquire(session, command) => ReacquireAndRouteCommand(turn, input),
         CommandReceived => RouteCommand(turn, session, input),
         TimePassed when WindowRules.IsMissed(session, turn.DecisionContext) => FailForMissedWindow(turn),
+        TimePassed when IsIdleOnOutdatedWorker(session) => LeaveOutdatedWorker(turn),
         FrameReceived => RouteFrame(turn, session, input),
         _ => RouteNotification(turn, session, input),
     };
