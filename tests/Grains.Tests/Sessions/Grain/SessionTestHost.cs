@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Domain.Tests.Sessions;
+using Cavra.Actors.Grains.Hosting;
 using Cavra.Actors.Grains.Targets;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -119,6 +120,7 @@ internal sealed class SessionTestHost : IAsyncDisposable
         services.AddLogging();
         services.AddSingleton<TimeProvider>(Time);
         services.AddSingleton<ISessionJournal>(Journal);
+        services.AddSingleton<IWorkerStore>(new InMemoryGrainStores());
         services.AddSingleton<IAuditLog>(Journal);
         services.AddSingleton<ITargetStore>(Targets);
         services.AddSingleton(StandIns);
