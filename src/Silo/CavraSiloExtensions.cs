@@ -91,7 +91,6 @@ public static class CavraSiloExtensions
         services.AddSingleton<ShellStateProtector>().AddSingleton<SecretInputProtector>();
         services.AddSingleton<ServerListeningSignal>().AddSingleton<PlannerNotifier>();
         services.AddHostedSingleton<IRegistryDirectory<AcceptedPolicy>, AcceptedPolicyDirectory>();
-        services.AddSingleton<IClusterFormat, NewestClusterFormat>();
         services.AddHostedSingleton<IServerRoster, ServerRoster>();
         if (settings.IsTrial) services.AddSingleton<TrialMode>();
         // A server with the worker role only calls grains. It needs no directories and no evidence signing key.

@@ -14,7 +14,6 @@ namespace Cavra.Actors.Application.Workers;
 /// </summary>
 public static class WorkerRequestValidator
 {
-    /// <summary>About 60 are built in. Release 1.2.0 accepts only 64, so gate a new feature with a format level instead of adding one.</summary>
     public const int MaxCapabilities = 256;
 
     /// <summary>The maximum number of sandbox profiles, labels or lease updates in one request.</summary>

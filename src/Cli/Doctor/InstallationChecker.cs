@@ -32,10 +32,6 @@ internal static class InstallationChecker
             checks.AddRange(response.Checks.Select(ToCheck));
             checks.AddRange(await CheckChannelsAsync(context, api, cancellationToken));
         }
-        catch (CliFailureException error) when (error.Code == ApiError.NotFound)
-        {
-            checks.Add(new("api", DiagnosticStatus.Skipped, $"{server} runs an earlier release, which cannot check itself"));
-        }
         catch (CliFailureException error) when (error.Code == ApiError.RestoreUnconfirmed)
         {
             checks.Add(new("restore", DiagnosticStatus.Failed, RestoreNames.HoldProblem, RestoreNames.ConfirmCommand + "  # on the server"));

@@ -92,7 +92,7 @@ internal sealed partial class SessionPlanner(
     public async Task<PlanReply> PlanCommandAsync(PlanRequest request, string registryStamp)
     {
         await EnsureRegistriesCurrentAsync(registryStamp);
-        var scope = new CommandScope(FormatLevel.Newest, inventory.GetSnapshot(tenant));
+        var scope = new CommandScope(inventory.GetSnapshot(tenant));
         var typed = request.Command!;
         // Only several commands can take long to arrange.
         var arranged = typed.Then.IsDefaultOrEmpty ? scope.Arrange(typed) : await threads.RunAsync(tenant, () => scope.Arrange(typed));
@@ -102,7 +102,7 @@ internal sealed partial class SessionPlanner(
         if (runbook is null) return new() { Problems = [invalid!] };
         return await PlanRunbookAsync(request, CatalogEntry.FromUnsavedRunbook(runbook, request.Command!.Text, time.GetUtcNow())!, registryStamp);
 
-        (Runbook?, Refusal?) Build() => (AdHocRunbookBuilder.BuildRunbook(arranged, out var refusal, FormatLevel.Newest), refusal);
+        (Runbook?, Refusal?) Build() => (AdHocRunbookBuilder.BuildRunbook(arranged, out var refusal), refusal);
     }
 
     private async Task<PlanReply> PlanWithOpenInputsAsync(PlanRequest request, CatalogEntry entry, string registryStamp)
@@ -275,7 +275,6 @@ internal sealed partial class SessionPlanner(
             IsUnattended = key.IsUnattended,
             SkippedHosts = request.SkippedHosts,
             IsForFutureRuns = request.IsForFutureRuns,
-            SharedFormatLevel = FormatLevel.Newest,
             InfersRollbacks = request.Command is not null || entry.IsMarkdown,
             ReadGrants = await PreviewGrantReader.ListAsync(grants, request, entry.Runbook, policyData, time.GetUtcNow()),
             HasExternalPolicy = secondEvaluator.IsConfigured,

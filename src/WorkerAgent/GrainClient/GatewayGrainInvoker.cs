@@ -105,25 +105,11 @@ internal sealed class GatewayGrainInvoker(GrainClientOptions options) : IAsyncDi
             if (Interlocked.Exchange(ref _target, null) is { } lost) await lost.Connection.DisposeAsync();
             var address = await _rotation.GetNextGatewayAsync(cancellationToken);
             var connection = await GatewayConnection.OpenAsync(address, options, cancellationToken);
-            return _target = await CreateTargetAsync(connection);
+            return _target = new(connection, connection.Grains.GetGrain<IWorkerEndpoint>(options.Worker));
         }
         finally
         {
             _connectLock.Release();
-        }
-    }
-
-    private async Task<ConnectedEndpoint> CreateTargetAsync(GatewayConnection connection)
-    {
-        try
-        {
-            return new ConnectedEndpoint(connection, connection.Grains.GetGrain<IWorkerEndpoint>(options.Worker));
-        }
-        catch (ArgumentException e)
-        {
-            await connection.DisposeAsync();
-            throw new GatewayException(ApiError.Unreachable,
-                $"the silo at {connection.Address} does not support worker connections. Upgrade the silo", e);
         }
     }
 

@@ -65,7 +65,7 @@ public sealed class LoginCertificateIssuerTests(ApiFixture fixture)
         var command = await worker.ReceiveFrameAsync("session.command");
 
         var registration = JsonSerializer.SerializeToNode(TestWorker.CreateRegistration(hasSsh: true, capabilities: Capabilities))!;
-        registration["labels"] = format is null ? [] : new JsonObject { [FormatLevel.Label] = $"{format}" };
+        registration["labels"] = format is null ? [] : new JsonObject { ["plan_format"] = "any", [FormatLevel.Label] = $"{format}" };
         (await worker.Http.PostAsync("/api/v1/agent/register", registration)).Status.ShouldBe(200);
 
         SshCertificate? certificate = null;

@@ -189,7 +189,7 @@ public sealed class UpgradeCheckCommandTests
         await using var api = await StartAsync(
             source == "upgraded server" ? """{"script_warnings":["In job.sh: two approvals."],""" + stored[1..] : stored,
             source == "waiting run" ? null : FormatPreview("1 of approver"),
-            format: source == "upgraded server" ? FormatLevel.Newest : FormatLevel.Twelfth,
+            format: source == "upgraded server" ? FormatLevel.Newest : FormatLevel.Newest - 1,
             policy: """{"kept":"accepted","data":"preset: team"}""");
         var run = FormatRun($$"""{"step_number":1,"name":"Work","approval_policy":"1 of approver","files":[{"sha256":"{{archive.Sha256}}"}]}""");
         api.AddResponse("GET /api/v1/executions/7/events", $$"""{"events":[{"payload":{"scripts":[{"path":"job.sh","step_numbers":[1],"text":"{{script}}"}]} }]}""");
@@ -210,7 +210,7 @@ public sealed class UpgradeCheckCommandTests
     {
         var stored = Store($"target: cloud/hetzner, command: [hcloud, server, {verb}, get-api], rollback: {{command: [hcloud, server, poweron, a]}}");
         await using var api = await StartAsync(
-            stored, FormatPreview("1 of approver"), format: FormatLevel.Twelfth, policy: """{"kept":"accepted","data":"preset: team"}""");
+            stored, FormatPreview("1 of approver"), format: FormatLevel.Newest - 1, policy: """{"kept":"accepted","data":"preset: team"}""");
         using var cli = new CliTestHarness(api);
 
         (await CheckAsync(cli)).ShouldBe(expected, cli.Out);

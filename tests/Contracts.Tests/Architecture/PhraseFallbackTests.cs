@@ -29,11 +29,4 @@ public sealed class PhraseFallbackTests
             .Where(file => SourceTree.ReadLines(file).Any(search.IsMatch))
             .ShouldBeEmpty();
     }
-
-    [Theory]
-    [InlineData("/etc/a\nthe state of the service web", Reversal.State)]
-    [InlineData("/etc/a\nOnly these are restored. Any other effect of the step remains.", Reversal.Partial)]
-    [InlineData("/etc/a", Reversal.Unknown)]
-    public void InferEffect_AutomaticRollback_NeverPromisesAnExactUndo(string restores, Reversal expected) =>
-        PhraseFallback.InferEffect(false, false, isRollbackAutomatic: true, [new("restores", restores)]).Reversal.ShouldBe(expected);
 }

@@ -60,7 +60,7 @@ public sealed class InheritedRequirementTests
     {
         var step = Compile(_catalog.Trace("rb-outer"), "ticket == 'NONE-1'").Steps[^1];
         var part = new UndoPart(new(new(1), "key", [step.Number], []), ["web-1"], [step]);
-        var changes = new UndoableChanges("T", [part], []) { Runbook = new("rb-outer", 1, "sre") };
+        var changes = new UndoableChanges("T", [part with { Runbooks = [new("rb-outer", 1, "sre")] }], []);
 
         MarkDenials(Compile(UndoRunbookBuilder.BuildRunbook(changes, TargetEnvironment.Prod), condition)).ShouldBe(expected);
     }

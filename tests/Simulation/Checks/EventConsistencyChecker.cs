@@ -100,7 +100,7 @@ internal sealed class EventConsistencyChecker(SimulationContext run, SimulatedSt
         if (
             failed is { Reason: AssignmentFailure.AssignmentError, Checks: null }
             && !run.GroundTruth.IsSplitBrain(failed.OccurredAt)
-            && run.GroundTruth.Workers[failed.WorkerId.Value] is { WasContinuouslyReachable: true, IsLegacyVersion: false } worker
+            && run.GroundTruth.Workers[failed.WorkerId.Value] is { WasContinuouslyReachable: true, IsCustom: false } worker
         )
             ReportViolation("preflight", session, $"{worker.Name} was there all the time and never told its pre-flight");
         if (failed.Reason == AssignmentFailure.NoAck) CheckRestartGrace(session, FindLastBefore<SessionAssigned>(session, index)!.OccurredAt, "took a missing ACK for a failure");

@@ -28,7 +28,7 @@ internal sealed class StepExecutionChecker(SimulationContext run, SimulatedStore
         if (_repeats.IsLost(command.SessionId, key)) return;
         _targets.OnStepStarted(command, () => isWorkerAlive() && !_repeats.IsLost(command.SessionId, key));
         if (
-            run.GroundTruth.Workers[worker] is { IsLegacyVersion: false } simulatedWorker
+            run.GroundTruth.Workers[worker] is { IsCustom: false } simulatedWorker
             && simulatedWorker.RunningStepCount > store.FindWorker(new(worker))!.Registration.MaxConcurrency
         )
             run.ReportViolation("turn", $"{worker} runs {simulatedWorker.RunningStepCount} steps at once");

@@ -12,10 +12,10 @@ internal sealed partial class SimulatedWorker
     private DateTimeOffset _reachableSince;
 
     /// <summary>
-    /// Whether the worker runs an older release, which never reports the pre-flight of assignments held before a restart and starts every
-    /// command immediately. A server must support older workers (F04), and no session may wait for one indefinitely.
+    /// Whether this is a custom worker that never reports the pre-flight of assignments held before a restart and starts every
+    /// command immediately. No session may wait for one indefinitely.
     /// </summary>
-    public bool IsLegacyVersion { get; } = run.GetRandom("releases").NextBool(0.2);
+    public bool IsCustom { get; } = run.GetRandom("releases").NextBool(0.2);
 
     /// <summary>When the last acknowledged heartbeat was sent.</summary>
     public DateTimeOffset? LastHeartbeatAt { get; private set; }

@@ -24,7 +24,7 @@ internal sealed partial class SimulatedWorker
         {
             EnqueueFrame(SimulatedFrameFactory.CreateAck(frame, null));
             if (held.Preflight is { } preflight) EnqueueFrame(preflight);
-            else if (!held.HasStartedPreflight && !held.IsClosing && !IsLegacyVersion) _ = RunPreflightAsync(held, _generation);
+            else if (!held.HasStartedPreflight && !held.IsClosing && !IsCustom) _ = RunPreflightAsync(held, _generation);
             return;
         }
 
@@ -96,7 +96,7 @@ internal sealed partial class SimulatedWorker
 
     private async Task ExecuteCommandAsync(SimulatedAssignmentState held, CommandFrame command, RunKey key, int generation)
     {
-        if (!command.IsRollback && !IsLegacyVersion) await WaitForFreeSlotAsync(held, generation);
+        if (!command.IsRollback && !IsCustom) await WaitForFreeSlotAsync(held, generation);
         if (!await TryAcquireLeaseAsync(held, generation)) return;
         var entry = _journal.Attempts[key] = new SimulatedJournalEntry(command.SessionId);
         if (RejectIfPreviewChanged(held, command, entry)) return;
@@ -138,7 +138,7 @@ internal sealed partial class SimulatedWorker
         entry.Result = SimulatedFrameFactory.CreateResult(command, stopReason ?? failureReason, _lastStreamSeq.GetValueOrDefault(key));
         if (entry.Result.Reason == StepReason.ExitCode && step.Connector is null && run.ShouldInjectEvent(0.3, "StepChangesNothing"))
             entry.Result = entry.Result with { IsUnchanged = true };
-        if (stopReason is not null && !IsLegacyVersion && SimulatedSqlServer.HandlesStep(step) && !sqlServer.TryStopCommand(command))
+        if (stopReason is not null && !IsCustom && SimulatedSqlServer.HandlesStep(step) && !sqlServer.TryStopCommand(command))
             entry.Result = entry.Result with { Status = StepOutcome.Unknown };
         if (entry.Result.Status == StepOutcome.Succeeded && !step.Outputs.IsDefault)
             entry.Result = entry.Result with { Outputs = [CreateOutput(step.Outputs[0])] };

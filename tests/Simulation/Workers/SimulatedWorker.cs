@@ -269,13 +269,13 @@ internal sealed partial class SimulatedWorker(
         return new()
         {
             WorkerId = Name,
-            Capabilities = IsLegacyVersion ? ["shell"] : ["shell", Rollout.StopCapability],
+            Capabilities = IsCustom ? ["shell"] : ["shell", Rollout.StopCapability],
             NetworkSegment = "local",
             Environments = [TargetEnvironment.Dev, TargetEnvironment.Staging, TargetEnvironment.Prod],
             MaxConcurrency = maxConcurrency,
             Labels = ImmutableSortedDictionary<string, string>
                 .Empty.Add(AgentRegistration.MaxWaitingLabel, $"{maxWaiting}")
-                .Add(AgentRegistration.ResumesLabel, IsLegacyVersion ? "false" : "true"),
+                .Add(AgentRegistration.ResumesLabel, IsCustom ? "false" : "true"),
             Sandbox = ["dev-flex"],
             CertificateKey = "key-" + Name,
         };

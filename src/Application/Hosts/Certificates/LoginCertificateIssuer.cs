@@ -103,9 +103,7 @@ public sealed partial class LoginCertificateIssuer(
         if (permit.TimeLeftAfterUpgrade is null)
             return null;
         var view = await grains.GetGrain<IAgentWorker>(worker.Value).GetWorkerViewAsync();
-        var isOutdated = int.TryParse(view?.Labels.GetValueOrDefault(FormatLevel.Label), CultureInfo.InvariantCulture, out var format)
-            && format != FormatLevel.Newest;
-        return isOutdated ? permit.TimeLeftAfterUpgrade : null;
+        return view is not null && WorkerFormat.FindMismatch(view.Labels) is not null ? permit.TimeLeftAfterUpgrade : null;
     }
 
     /// <param name="timeLeft">See <see cref="FindTimeLeftOnOutdatedWorkerAsync"/>.</param>

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Assurance;
 /// <param name="WorkerMode">
 /// <c>dry_run</c> only evaluates the checks' runbooks, <c>shadow</c> runs them without executing their commands, and <c>live</c> runs them.
 /// </param>
-/// <param name="Targets">The checks to run. Blocked checks are excluded so that a silo of an earlier release cannot run them either.</param>
+/// <param name="Targets">The checks to run, without the blocked ones.</param>
 [GenerateSerializer, Alias("cavra.accept-handoff"), Immutable]
 public sealed record AcceptHandoff(
     string TenantId,
@@ -15,8 +15,8 @@ public sealed record AcceptHandoff(
     int IntervalMinutes
 )
 {
-    /// <summary>The request's remaining fields; null if a server of an earlier release sent the request.</summary>
-    [Id(5)] public HandoffTerms? Terms { get; init; }
+    /// <summary>The request's remaining fields.</summary>
+    [Id(5)] public HandoffTerms Terms { get; init; } = new();
 }
 
 /// <summary>The fields of a handoff request other than what runs and when. They are stored and displayed.</summary>

@@ -87,7 +87,7 @@ public static class HandoffEvaluator
     /// <summary>Creates the checks for a new handoff. Requested checks that cannot run are marked as blocked, with the reason.</summary>
     public static ImmutableArray<HandoffCheck> CreateInitialChecks(AcceptHandoff handoff, DateTimeOffset now)
     {
-        var terms = handoff.Terms ?? new();
+        var terms = handoff.Terms;
         var blockedReason = terms.IsBlocked
             ? "The handoff is blocked" + (terms.Blockers.IsEmpty ? "." : $": {string.Join(", ", terms.Blockers)}.")
             : "This check is required, but it is not listed in the handoff's worker_targets.";

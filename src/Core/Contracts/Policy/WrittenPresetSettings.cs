@@ -8,12 +8,9 @@ public static class WrittenPresetSettings
     /// <summary>The only written setting that tightens the preset.</summary>
     public const string RootLogins = "root_logins";
 
-    // These three need format level 11.
     public const string RunbookFailures = "runbook_failures";
     public const string PodReads = "pod_reads";
     public const string ReplicaDeletions = "replica_deletions";
-
-    /// <summary>Needs format level 12.</summary>
     public const string EndedPodDeletions = "ended_pod_deletions";
 
     /// <summary>Each setting with the value that is written.</summary>

@@ -42,8 +42,8 @@ public sealed record PlannedUndo(SessionId Run, string RunKey, ImmutableArray<in
     [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> SharedObjects { get; init; }
 
     /// <summary>
-    /// The steps, as <c>RUN/STEP</c>, whose <see cref="ChangeFindings.Kept"/> objects the requester has selected. It is the default only if no
-    /// step has an offered undo, because an older worker would delete those objects too.
+    /// The steps, as <c>RUN/STEP</c>, whose <see cref="ChangeFindings.Kept"/> objects the requester has selected. It is the default if no step
+    /// has an offered undo.
     /// </summary>
     [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> DeletesKept { get; init; }
 
@@ -140,9 +140,6 @@ public sealed record UndoChoice(SessionId SessionId, string Name, ImmutableArray
 [GenerateSerializer, Alias("cavra.undoable-changes"), Immutable]
 public sealed record UndoableChanges(string Title, ImmutableArray<UndoPart> Parts, ImmutableArray<int> RemainingSteps)
 {
-    /// <summary>The finished run's runbook, whose owner the planner looks up.</summary>
-    [Id(3)] public SourceRunbook? Runbook { get; init; }
-
     /// <summary>In the undo of a job, the runs with changes that stay.</summary>
     [Id(230)] public ImmutableArray<SessionId> RemainingRuns { get; init; }
 

@@ -1,5 +1,3 @@
-using System.Text.RegularExpressions;
-
 namespace Cavra.Actors.Sessions;
 
 // Patterns in a step's `keep` field match like bash globs with `globstar`, except that brackets and braces are literal characters.
@@ -18,9 +16,6 @@ public sealed partial record KeptFile
 
     /// <summary>Returns true if the name contains a wildcard.</summary>
     public static bool ContainsWildcard(string name) => name.AsSpan().ContainsAny('*', '?');
-
-    /// <summary>Returns true if the pattern has <c>**</c>, or characters that a shell needs quoted.</summary>
-    public static bool IsExtendedPattern(string pattern) => !PlainCharactersRegex().IsMatch(pattern) || pattern.Split('/').Contains(AnyDepth);
 
     /// <summary>Splits a pattern into path segments. A trailing <c>**</c> is expanded to match every file below that directory.</summary>
     public static string[] SplitPattern(string pattern) => pattern.Split('/') is var parts && parts[^1] == AnyDepth ? [.. parts, "*"] : parts;
@@ -54,7 +49,4 @@ public sealed partial record KeptFile
     }
 
     private static string RemoveHighSurrogates(string text) => string.Concat(text.Where(c => !char.IsHighSurrogate(c)));
-
-    [GeneratedRegex(@"^[\w.+@=*?/-]*\z", RegexOptions.None, Timeout.Infinite)]
-    private static partial Regex PlainCharactersRegex();
 }

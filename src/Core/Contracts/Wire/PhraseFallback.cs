@@ -20,26 +20,6 @@ public static partial class PhraseFallback
 
     private const string ExitCode = "exit code ";
 
-    /// <summary>Describes a step that has no <c>effect</c> field. It never concludes that a change can be undone exactly.</summary>
-    /// <param name="isRollbackAutomatic">Null if the step has no rollback.</param>
-    public static StepEffect InferEffect(bool isReadOnly, bool isIrreversible, bool? isRollbackAutomatic, ImmutableArray<NamedValue> fields)
-    {
-        var preview = fields.Any(field => field.Name == "preview") ? PreviewCoverage.Unknown : PreviewCoverage.None;
-        ImmutableArray<string> users = [.. fields.Where(field => field.Name == "become").Select(field => field.Value)];
-        var restores = fields.FirstOrDefault(field => field.Name == "restores")?.Value ?? "";
-        var (action, reversal) = isRollbackAutomatic switch
-        {
-            _ when isIrreversible => (EffectAction.Change, Reversal.None),
-            _ when isReadOnly => (EffectAction.Read, Reversal.NotNeeded),
-            null => (EffectAction.Unknown, Reversal.None),
-            false => (EffectAction.Change, Reversal.Command),
-            _ when Has(restores, "Only these are restored") => (EffectAction.Change, Reversal.Partial),
-            _ when Has(restores, "the state of the service ") => (EffectAction.Change, Reversal.State),
-            _ => (EffectAction.Change, Reversal.Unknown),
-        };
-        return new(action, reversal, preview, users);
-    }
-
     /// <summary>Runbooks cannot use the prefix, which stored plans and their digests contain.</summary>
     public static bool IsPreviewStepName(string name) => name.StartsWith(PlannedPreview.StepNamePrefix, StringComparison.Ordinal);
 

@@ -39,9 +39,6 @@ public static class AccessFiles
     /// <summary>Returns whether no automatic rollback can cover a write to this path alone.</summary>
     public static bool IsProtectedDespiteGuard(string path) => HostPaths.IsProtected(new("write", path)) && !NeedsGuard(new("write", path));
 
-    /// <summary>Returns whether the item changes or restarts the unit with which systemd listens for sshd.</summary>
-    public static bool IsSocket(HostChangeItem item) => IsSocketRestart(item) || Changes(item, SocketFiles);
-
     public static bool IsSshService(HostChangeItem item) => IsSocketRestart(item) || item is
     {
         Action: HostChangeItem.Service,

@@ -104,7 +104,7 @@ public sealed class GrantRequestPlanner(IReadOnlyList<(GivenInputs Inputs, PlanR
         if (scope.Runs!.Bounds is { SurvivesFailures: true })
             text += " After a failure that leaves nothing to roll back, the next run starts as usual.";
         var unrecorded = GrantBinding.ListCommandSteps(_plans[0])
-            .FirstOrDefault(step => step is { Preview: null, Loop: null } && HostPreviewRules.CanList(step, FormatLevel.Newest));
+            .FirstOrDefault(step => step is { Preview: null, Loop: null } && HostPreviewRules.CanList(step));
         return unrecorded is null ? text : $"{text} Runs do not record what `{unrecorded.Name}` matches, because it lacks `preview: auto`.";
     }
 

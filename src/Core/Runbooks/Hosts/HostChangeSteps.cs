@@ -35,8 +35,6 @@ internal static class HostChangeSteps
     public static bool HintsAtPrivileges(IEnumerable<string> texts) =>
         texts.Any(text => PrivilegeHints.Any(hint => text.Contains(hint, StringComparison.Ordinal)));
 
-    public static FormatLevelRequirement GetRequiredFormat(Runbook runbook) => default;
-
     /// <summary>Returns the step so that it keeps its change if only a read at the end of its command fails.</summary>
     public static PlannedStep KeepAfterFailedRead(PlannedStep step)
     {

@@ -34,7 +34,7 @@ internal static class HostPreviewRules
     public static bool CanProbe(PlannedStep step) =>
         step is { HasOutsideState: false, Copy: null } && StepConnectorRegistry.GetForStep(step).SupportsScripts;
 
-    public static bool CanList(PlannedStep step, int level = 0) => CanProbe(step) && HostCommandAnalyzer.ReadMatches(step.Command).NeedsList;
+    public static bool CanList(PlannedStep step) => CanProbe(step) && HostCommandAnalyzer.ReadMatches(step.Command).NeedsList;
 
     /// <summary>Returns what the command's own text says about its files, services and user.</summary>
     public static PlannedHostChange CreateChange(PlannedStep step, HostCommandEffects effects, TimeSpan lifetime)

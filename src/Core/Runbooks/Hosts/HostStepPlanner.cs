@@ -9,8 +9,6 @@ namespace Cavra.Actors.Runbooks.Hosts;
 /// <summary>The part of hosts in the stages of planning.</summary>
 internal sealed class HostStepPlanner : ITypedCommandRules, IChangePlanner, IPlanCompleter
 {
-    public FormatLevelRequirement GetRequiredFormat(AdHocCommand command) => default;
-
     public AdHocCommand Arrange(AdHocCommand request, CommandScope scope) => FollowSplitter.Split(request);
 
     public PlannedStep PlanChange(PlannedStep planned, RunbookStep step, PlanningContext context) =>

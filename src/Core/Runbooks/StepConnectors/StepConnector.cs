@@ -82,8 +82,6 @@ public abstract class StepConnector
     /// <summary>Returns the capabilities that a worker needs to run the step.</summary>
     public virtual ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) => [];
 
-    internal virtual FormatLevelRequirement GetRequiredFormat(RunbookStep step) => default;
-
     /// <summary>Returns the directories within the step's folder that contain the command's playbooks. The folder itself is empty.</summary>
     internal virtual IEnumerable<string> FindPlaybookDirectories(StepCommand command) => [];
 

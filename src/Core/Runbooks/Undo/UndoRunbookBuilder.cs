@@ -63,7 +63,7 @@ public static class UndoRunbookBuilder
     {
         var newest = part.Steps[0];
         var quorum = QuorumExpression.CombineQuorums(part.Steps.Select(step => QuorumExpression.Parse(step.Quorum)).Distinct(), out _);
-        var runbooks = part.Runbooks.IsDefault ? new[] { changes.Runbook }.OfType<SourceRunbook>() : part.Runbooks;
+        var runbooks = part.Runbooks.IsDefault ? [] : part.Runbooks;
         var undo = new RunbookStep
         {
             Name = FormatName(part),

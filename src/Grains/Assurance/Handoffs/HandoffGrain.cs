@@ -60,7 +60,7 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIdGene
             HandoffEvaluator.CreateInitialChecks(handoff, now)
         )
         {
-            Terms = handoff.Terms ?? new(),
+            Terms = handoff.Terms,
         };
         if (!await TrySaveStateAsync(state, actor, "handoff.accept", traceId))
             return AssuranceService.UnavailableReply;

@@ -24,8 +24,8 @@ internal sealed class CredentialLedger(DatabaseExecutor database) : ICredentialL
         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15::timestamptz, $16)
         """;
 
-    // Only the owning worker can update a lease, only while it is open, and never to an earlier state. With 'fetching', older workers send
-    // the login's request ID, which is ignored.
+    // Only the owning worker can update a lease, only while it is open, and never to an earlier state. A request ID that comes with
+    // 'fetching' is ignored.
     private const string UpdateLeaseSql = $"""
         UPDATE credential_leases SET
             state = CASE $3 WHEN 'fetching' THEN state WHEN 'renewed' THEN state WHEN 'unproven' THEN state ELSE $3 END,

@@ -3,8 +3,7 @@ namespace Cavra.Actors.Runbooks.Schema;
 /// <summary>Suggests the known word that a misspelled word most likely refers to.</summary>
 public static class SpellingSuggester
 {
-    /// <summary>The start of the error for an unknown request field. Released CLIs recognize the error by this text.</summary>
-    public const string UnknownFieldError = "is not a known field";
+    private const string UnknownFieldError = "is not a known field";
 
     /// <summary>Returns the closest candidate, or null if its edit distance exceeds both 2 and a third of its length.</summary>
     public static string? FindClosestMatch(string word, IEnumerable<string> candidates)

@@ -123,7 +123,7 @@ public sealed record StepResultFrame : SessionFrame
     [Id(140), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPartial { get; init; }
 
-    /// <summary>For an automatic preview, whether it shows every change. Absent for other steps, and from earlier workers.</summary>
+    /// <summary>For an automatic preview, whether it shows every change. Absent for other steps.</summary>
     [Id(141), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? IsPreviewComplete { get; init; }
 
@@ -135,7 +135,7 @@ public sealed record StepResultFrame : SessionFrame
     [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ChangeFindings? Findings { get; init; }
 
-    /// <summary>For a rollback that repeated the failed check, whether that passed. Absent otherwise, and from earlier workers.</summary>
+    /// <summary>For a rollback that repeated the failed check, whether that passed. Absent otherwise.</summary>
     [Id(680), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? HasCheckPassed { get; init; }
 

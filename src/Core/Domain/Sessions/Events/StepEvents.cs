@@ -219,7 +219,7 @@ internal sealed record StepCompleted : RunEnded
 {
     public override string Type => EventTypes.StepCompleted;
 
-    /// <summary>For an automatic preview, whether it shows every change. Absent for other steps, and from earlier workers.</summary>
+    /// <summary>For an automatic preview, whether it shows every change. Absent for other steps.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? IsPreviewComplete { get; init; }
 }
