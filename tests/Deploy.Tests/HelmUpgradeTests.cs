@@ -41,7 +41,7 @@ public sealed class HelmUpgradeTests
         var upgrade = RunHelmAsync("upgrade");
         var hookPod = await RunHookAsync(upgrade);
 
-        (await ListIdsAsync("pods", Servers)).Any().ShouldBe(!areStopped);
+        ((await ListIdsAsync("pods", Servers)).Length == 0).ShouldBe(areStopped);
         await _cluster.PatchAsync($"/api/v1/namespaces/{_namespace}/pods/{hookPod}/status", """{"status":{"phase":"Succeeded"}}""");
         await upgrade;
         (await ListIdsAsync("statefulsets,deployments", $"cavra.io/data-format={FormatLevel.Newest}")).Length.ShouldBe(2);

@@ -12,7 +12,6 @@ using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Privacy;

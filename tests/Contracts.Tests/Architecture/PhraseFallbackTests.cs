@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Contracts.Architecture;

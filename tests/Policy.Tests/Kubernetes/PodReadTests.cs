@@ -2,7 +2,6 @@ using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Presets.TeamPlanFixture;
 

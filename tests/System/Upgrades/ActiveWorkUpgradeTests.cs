@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 

@@ -7,7 +7,6 @@ using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;

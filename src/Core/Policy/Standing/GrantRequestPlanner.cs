@@ -1,6 +1,5 @@
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;

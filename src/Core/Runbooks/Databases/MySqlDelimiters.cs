@@ -8,7 +8,6 @@ public sealed partial class MySqlDelimiters
 {
     private readonly HashSet<int> _ends = [];
     private string _delimiter = ";";
-    private bool _isUsed;
 
     public MySqlDelimiters(string sql)
     {
@@ -17,6 +16,8 @@ public sealed partial class MySqlDelimiters
 
     /// <summary>The script without those lines, and with a semicolon for each delimiter.</summary>
     public string Text { get; }
+
+    public bool IsUsed { get; private set; }
 
     /// <summary>Whether the script ends before it has gone back to the semicolon.</summary>
     public bool IsOpen => _delimiter != ";";
@@ -37,7 +38,7 @@ public sealed partial class MySqlDelimiters
     internal SqlTokenizeResult Tokenize()
     {
         var tokens = SqlTokenizer.Tokenize(Text, SqlDialect.MySql);
-        if (!_isUsed)
+        if (!IsUsed)
             return tokens;
 
         var items = tokens.Items.ToArray();
@@ -101,7 +102,7 @@ public sealed partial class MySqlDelimiters
                 length = command.Length;
                 text.AsSpan(position, length).Fill(' ');
                 _delimiter = command.Groups["text"].Value;
-                _isUsed = true;
+                IsUsed = true;
             }
             else if (rest.StartsWith(_delimiter))
             {

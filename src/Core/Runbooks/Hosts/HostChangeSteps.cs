@@ -2,7 +2,6 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Hosts.TrailingReads;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;

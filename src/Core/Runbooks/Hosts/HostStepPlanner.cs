@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts.TrailingReads;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
