@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using Cavra.Actors.Assurance;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Documents;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,13 +11,13 @@ using Orleans.Serialization.Buffers;
 namespace Cavra.Actors.Contracts.Wire;
 
 /// <summary>
-/// During an upgrade, silos of two releases exchange the same types. <c>tests/Wire</c> records the members of each release. To record a new
-/// release, set <c>CAVRA_RECORD_WIRE</c> to its format number and run the tests. Never delete a recorded release.
+/// A worker that is a grain client finishes its step with the types of its own release. <c>tests/Wire</c> records the members of each
+/// release. To record a new one, set <c>CAVRA_RECORD_WIRE</c> to its format number and run the tests.
 /// </summary>
-public sealed class MixedReleaseSerializationTests : IDisposable
+public sealed class OlderWorkerSerializationTests : IDisposable
 {
     private const string BaselineFolder = "tests/Wire";
-    private static readonly Assembly[] Assemblies = [typeof(SessionPlan).Assembly, typeof(DrillSchedule).Assembly];
+    private static readonly Assembly[] Assemblies = [typeof(SessionPlan).Assembly];
     private readonly ServiceProvider _services = new ServiceCollection().AddSerializer().BuildServiceProvider();
 
     public static TheoryData<string> Releases =>
@@ -47,7 +46,7 @@ public sealed class MixedReleaseSerializationTests : IDisposable
                     where !current[type.Key].Contains(member)
                     select $"{type.Key}: {member}";
 
-        moved.ShouldBeEmpty("a silo of that release sends and expects these; keep their place, name and type, and add a new member beside them");
+        moved.ShouldBeEmpty("a worker of that release sends and expects these; keep their place, name and type, and add a new member beside them");
     }
 
     [Theory]
@@ -67,10 +66,10 @@ public sealed class MixedReleaseSerializationTests : IDisposable
                          where !AreEquivalent(value, expected)
                          select $"{type.Alias}: {member.Name} arrives as {value ?? "null"}, its default is {expected ?? "null"}";
 
-        mismatches.ShouldBeEmpty("a silo of that release does not send these: let what is missing mean the default");
+        mismatches.ShouldBeEmpty("a worker of that release does not send these: let what is missing mean the default");
     }
 
-    /// <summary>Deserializes an instance as if it came from a silo that knows none of its members.</summary>
+    /// <summary>Deserializes an instance as if it came from a worker that knows none of its members.</summary>
     private object DeserializeWithoutMembers(Type type)
     {
         using var session = _services.GetRequiredService<Orleans.Serialization.Session.SerializerSessionPool>().GetSession();
