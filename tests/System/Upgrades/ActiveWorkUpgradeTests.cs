@@ -19,8 +19,11 @@ public sealed class ActiveWorkUpgradeTests : IDisposable
         Assert.SkipWhen(SshHostsFactAttribute.SkipReason.Value is not null, SshHostsFactAttribute.SkipReason.Value ?? "");
         var former = FormerVersionFactAttribute.Programs!;
         await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions("web-1"));
+        var policy = Path.Combine(_folder, "policy.yaml");
+        await File.WriteAllTextAsync(policy, "preset: team\nsettings: {standing_approvals: offer, unknown_changes: one_approval}\n");
         var settings = new Dictionary<string, string>
         {
+            ["CAVRA_POLICY__DATA"] = policy,
             ["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamplesPath,
             ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
             ["CAVRA_API__RATE_LIMIT"] = "100000",

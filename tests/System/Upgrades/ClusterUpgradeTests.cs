@@ -31,7 +31,9 @@ public sealed class ClusterUpgradeTests : IDisposable
         await CompleteAsync(await client.StartSessionAsync("UPGRADE-OLD", "rb-marks", "dev-flex", new() { ["mark"] = "m0" }));
         (await ReadFormatAsync(cluster)).ShouldBe(oldFormat);
 
-        foreach (var (name, processId) in Stop("api", "api-2", "silo-2").Concat(stopped))
+        var others = Stop("api", "api-2", "silo-2");
+        Stop("database");
+        foreach (var (name, processId) in others.Concat(stopped))
             await cluster.WaitForRestartAsync(name, processId);
         foreach (var worker in PidsFile.Read(cluster.Data.PidsFilePath)!.Workers) RunningInstallation.SendSignal(worker, "TERM");
 
