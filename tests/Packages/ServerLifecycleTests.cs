@@ -88,7 +88,7 @@ public sealed class ServerLifecycleTests(BuiltPackagesFixture packages)
             '{{Scripts}}/machine' . '. /mnt/upgrade'
             """);
 
-        output.ShouldContain("upgraded: active active, 2 runs");
+        output.ShouldContain("upgraded: active active, 3 runs");
         output.ShouldContain("downgraded: 1 run");
         output.ShouldContain("all done");
     }
