@@ -120,7 +120,8 @@ public sealed class PostgresBehaviorTests(DatabaseInstallationFixture fixture) :
             CREATE VIEW team.unlock AS SELECT set_config('transaction_read_only', NULL, true); GRANT SELECT ON team.unlock TO reader
             """);
 
-        var printed = await fixture.RunAsync("sql", _target.Name, """
+        // The first result is cut off, which fails the command but not the later statements.
+        var printed = await fixture.RunFailingAsync("sql", _target.Name, """
             SET search_path = team; SELECT a.id FROM public.orders a, public.orders b, public.orders c; SELECT * FROM unlock;
             SELECT concat_ws('/', sum(n), current_setting('transaction_isolation'), current_setting('transaction_read_only')) FROM items
             """);
@@ -131,6 +132,7 @@ public sealed class PostgresBehaviorTests(DatabaseInstallationFixture fixture) :
     [Theory]
     [InlineData("csv")]
     [InlineData("json")]
+    [InlineData("table")]
     public async Task Export_CutOff_Fails(string format) =>
         (await fixture.RunFailingAsync("sql", _target.Name, "SELECT generate_series(0, 10000)", "-o", format)).ShouldContain("incomplete");
 
