@@ -119,7 +119,7 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
     private bool IsHarmless(AssignFrame assignment, PlannedStep step, StepEstimate estimate)
     {
         var listsOwnCommand = estimate.HostChange?.Probe is not { } probe || probe.Command.Equals(step.Command);
-        return listsOwnCommand && policy.AllowsEstimate(assignment, InspectionReadRule.CreateRead(step, estimate.Inspection.Command));
+        return listsOwnCommand && policy.AllowsEstimate(assignment, PreviewReadRule.CreateRead(step, estimate.Inspection.Command));
     }
 
     /// <summary>Replaces the execution of a step's command with that of its inspection, on all hosts in parallel.</summary>

@@ -34,7 +34,7 @@ public sealed class WorkerStepPolicyEvaluator(PolicyDataProvider data, bool foll
 
     /// <inheritdoc/>
     public bool AllowsEstimate(AssignFrame assignment, PlannedStep read) =>
-        InspectionReadRule.Allows(read, assignment.EnvironmentProfile, GetPolicy(assignment));
+        PreviewReadRule.Allows(read, assignment.EnvironmentProfile, GetPolicy(assignment));
 
     private PolicyData GetPolicy(AssignFrame assignment)
     {

@@ -40,7 +40,7 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         using var session = await OpenSessionAsync(step, invocation.Pump, cancellationToken);
         if (inspection.EnteredNamespace is { } entered)
             return await CheckPodAccessAsync(invocation, session, entered, cancellationToken);
-        var estimator = new KubernetesEstimator(invocation, session, _effects.FindEarlier(step));
+        var estimator = new KubernetesPreviewer(invocation, session, _effects.FindEarlier(step));
         var result = await estimator.RunAsync(Programs, cancellationToken);
         _effects.Store(step, estimator.Preview, result);
         if (result is not { Outcome: StepOutcome.Succeeded, Findings: { } findings })

@@ -201,7 +201,7 @@ public sealed record CompiledPlan(SessionPlan? Plan, ImmutableArray<Refusal> Pro
     public ImmutableArray<StepEstimate> Estimates { get; init; } = [];
 
     /// <summary>The reads that the inspections perform before any approval, each under the number of its step.</summary>
-    public ImmutableArray<PlannedStep> InspectionReads { get; init; } = [];
+    public ImmutableArray<PlannedStep> PreviewReads { get; init; } = [];
 
     /// <summary>Identifies the values of all inputs, including defaults.</summary>
     public string? InputsDigest { get; init; }

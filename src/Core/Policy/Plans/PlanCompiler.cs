@@ -72,14 +72,14 @@ public sealed class PlanCompiler
             return new CompiledPlan(null, [.. earlierProblems, omitted]);
         _problems.AddRange(LoopPlanner.Apply(_request, _steps));
         var (gatePlanner, gates) = PlanGates();
-        var inspections = PlanInspections(gates);
+        var inspections = PlanPreviews(gates);
         PlanFailures();
         PlanPrivacy();
         var plan = PlanAssembler.Assemble(_request, _mode, _steps, gatePlanner, gates);
         return new CompiledPlan(plan, [.. _problems])
         {
             Estimates = [.. inspections.Estimates],
-            InspectionReads = [.. inspections.Reads],
+            PreviewReads = [.. inspections.Reads],
             Hosts = SessionFactsBuilder.GroupHostsByLabels(plan, _request.Inventory.Get<InventoryHost>()),
             Warnings = [.. ListWarnings(plan)],
         };
@@ -168,9 +168,9 @@ public sealed class PlanCompiler
         return (planner, gates);
     }
 
-    private InspectionStage PlanInspections(ImmutableArray<PlannedGate> gates)
+    private PreviewStage PlanPreviews(ImmutableArray<PlannedGate> gates)
     {
-        var stage = new InspectionStage(_request, _steps);
+        var stage = new PreviewStage(_request, _steps);
         if (_request.InspectsChanges && _problems.Count == 0)
             stage.Run(gates);
         return stage;

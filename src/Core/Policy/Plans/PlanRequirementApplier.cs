@@ -24,7 +24,7 @@ public static class PlanRequirementApplier
         var findings = PlanRequirementChecker.EvaluatePlan(request.Policy, compiled.Plan, change, budget);
         var allowsRead = CreateReadCheck(request.Policy, compiled.Plan, change);
         request = request with { Requirements = request.IsForFutureRuns ? findings?.DeferDenials() : findings, RequirementsAllowRead = allowsRead };
-        if (findings is not null || !compiled.InspectionReads.All(allowsRead))
+        if (findings is not null || !compiled.PreviewReads.All(allowsRead))
             compiled = PlanCompiler.Compile(request);
 
         if (emergencyReason is null || budget.IsExceeded)

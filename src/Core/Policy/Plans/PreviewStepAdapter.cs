@@ -19,7 +19,7 @@ public sealed class PreviewStepAdapter(CompileRequest request, bool isInline, Fu
         if (compiled is not { Plan: { Rounds.IsDefault: true } plain, Problems.IsEmpty: true } || !plain.ListApprovedSteps().Any())
             return compiled;
         var commands = request.Runbook.Steps;
-        if (SqlInspector.CreateCheckStep(commands, plain) is { } check)
+        if (SqlPreviewPlanner.CreateCheckStep(commands, plain) is { } check)
         {
             var withCheck = await CompileAsync([check, .. commands]);
             return IsFree(withCheck, plain) && withCheck.Plan!.ListApprovedSteps().All(step => step.Number > 1) ? withCheck : compiled;

@@ -52,10 +52,10 @@ public sealed class ExternalPolicyDecisions
                 questions.Add(((step.Number, true), rollback));
         }
 
-        var reads = compiled.InspectionReads.Select(read => PolicyQuestion.ForStep(read, plan.EnvironmentProfile));
+        var reads = compiled.PreviewReads.Select(read => PolicyQuestion.ForStep(read, plan.EnvironmentProfile));
         var asked = questions.Select(a => a.Question).Concat(reads).Select(question => question with { ToolDeclarations = policy });
         var decisions = await engine.EvaluateAsync([.. asked], cancellationToken);
-        var readDecisions = compiled.InspectionReads.Zip(decisions.Skip(questions.Count));
+        var readDecisions = compiled.PreviewReads.Zip(decisions.Skip(questions.Count));
         return new ExternalPolicyDecisions(
             questions.Zip(decisions).GroupBy(p => p.First.Key, p => p.Second)
                 .ToImmutableDictionary(g => g.Key, g => g.MaxBy(DecisionStrictnessComparer.GetStrictnessLevel)!),

@@ -18,7 +18,7 @@ internal sealed class DatabaseKind : ITargetKind
     public string Name => TargetKindNames.Database;
 
     public ImmutableArray<object> Rules { get; } =
-        [new SqlPlanningRules(), new RowPreviews(), new SqlInspector(), new RowUndoRules(), new RowUndoRisks()];
+        [new SqlPlanningRules(), new RowPreviews(), new SqlPreviewPlanner(), new RowUndoRules(), new RowUndoRisks()];
 
     public bool AppliesTo(RunbookStep step) => DatabaseStepFields.HasSql(step);
 

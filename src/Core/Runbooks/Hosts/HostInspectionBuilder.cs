@@ -11,7 +11,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>Plans the inspection of one change on hosts: its diff or list, its undo and its sudo rules (ADR 47).</summary>
-internal sealed class HostInspectionBuilder(PlannedStep change, InspectionScope scope)
+internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext scope)
 {
     private PlanningRequest Request => scope.Request;
 

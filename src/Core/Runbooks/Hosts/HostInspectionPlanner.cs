@@ -9,7 +9,7 @@ namespace Cavra.Actors.Runbooks.Hosts;
 /// <summary>Inspects a change on its hosts before the approval.</summary>
 internal sealed class HostInspectionPlanner : IBindingInspector
 {
-    public PlannedStep? PlanInspection(PlannedStep step, InspectionScope scope) =>
+    public PlannedStep? PlanPreview(PlannedStep step, PreviewContext scope) =>
         step.Connector == StepConnectorRegistry.DefaultWithHosts ? new HostInspectionBuilder(step, scope).Build() : null;
 
     public PlannedStep Bind(PlannedStep inspected, RunbookStep source, PlanningRequest request) =>

@@ -19,7 +19,7 @@ internal sealed class ClusterKind : ITargetKind
 
     public ImmutableArray<object> Rules { get; } =
     [
-        new ClusterStepPlanner(), new ClusterPreviews(), new ClusterInspector(), new ClusterUndoRules(), new ClusterUndoRisks(),
+        new ClusterStepPlanner(), new ClusterPreviews(), new ClusterPreviewPlanner(), new ClusterUndoRules(), new ClusterUndoRisks(),
         new ClusterInterruptionRules(),
     ];
 

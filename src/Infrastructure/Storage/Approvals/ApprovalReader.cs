@@ -63,7 +63,7 @@ internal sealed class ApprovalReader(DatabaseExecutor database) : IApprovalReade
         if (!filter.IncludeFindings) return new(page, nextCursor);
         var withFindings = await _findingsReader.AttachFindingsAsync(tenant, page, cancellationToken);
         if (!filter.IncludesPrivateOutput) withFindings = [.. withFindings.Select(PrivateOutput.Withhold)];
-        return new(await new InspectionFindingsReader(database).AttachAsync(tenant, withFindings, cancellationToken), nextCursor);
+        return new(await new UnnumberedPreviewReader(database).AttachAsync(tenant, withFindings, cancellationToken), nextCursor);
     }
 
     private static string CreateNextCursor(ApprovalItem last, bool isOpen) =>

@@ -12,7 +12,7 @@ internal static class EmptyUndoRules
 
     /// <summary>Returns whether a step of an undo was skipped, because its target was already as it was before the change.</summary>
     public static bool WasNeedless(Session undo, PlannedStep step) =>
-        undo.Steps[step.Number - 1].State == StepState.Skipped && InspectionFold.FindProgress(undo, step) is { Findings.HasSaved: false };
+        undo.Steps[step.Number - 1].State == StepState.Skipped && PreviewFold.FindProgress(undo, step) is { Findings.HasSaved: false };
 
     /// <summary>A written rollback has no preview, so its effect is unknown.</summary>
     private static bool HasNoEffect(PlannedStep step, StepProgress progress)

@@ -79,7 +79,7 @@ internal static class HostChangeRules
     }
 
     private static HostChangeScope AddApproval(HostChangeScope scope, Session session, PlannedStep step) =>
-        InspectionFold.AddApproved(scope, session, step) with
+        PreviewFold.AddApproved(scope, session, step) with
         {
             CanRunUnsaved = RefusedUndoRules.CanRunUnsaved(session, step),
             IsUndoOffered = RefusedUndoRules.IsOffered(session, step),

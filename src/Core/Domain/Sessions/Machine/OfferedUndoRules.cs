@@ -10,7 +10,7 @@ internal static class OfferedUndoRules
     public static ChangeFindings? FindFindings(Session session, PlannedStep step)
     {
         var progress = session.Steps[step.Number - 1];
-        return HasEnded(progress) ? progress.Findings : InspectionFold.FindProgress(session, InspectionFold.WithEstimate(session, step))?.Findings;
+        return HasEnded(progress) ? progress.Findings : PreviewFold.FindProgress(session, PreviewFold.WithEstimate(session, step))?.Findings;
     }
 
     public static Reversal GetReversal(Session session, PlannedStep step)

@@ -35,7 +35,7 @@ internal static class RecheckRules
 
     /// <summary>Returns the step's recheck, unless the step has been previewed again since.</summary>
     public static RecheckProgress? FindCurrent(Session session, PlannedStep step) =>
-        session.Steps[step.Number - 1].Recheck is { } recheck && recheck.PreviewAttempt == InspectionFold.FindProgress(session, step)?.Attempt
+        session.Steps[step.Number - 1].Recheck is { } recheck && recheck.PreviewAttempt == PreviewFold.FindProgress(session, step)?.Attempt
             ? recheck
             : null;
 
@@ -64,7 +64,7 @@ internal static class RecheckRules
     /// <summary>The first change checks its own scripts and lists as it starts, which is early enough for its first host only.</summary>
     private static bool IsCheckedBefore(Session session, PlannedStep next, PlannedStep step) =>
         (step.Inspection is { BindsScripts: true } || ProbeScript.IsCheckedBeforeRun(step))
-        && InspectionFold.FindProgress(session, step) is not null
+        && PreviewFold.FindProgress(session, step) is not null
         && (step.Number > next.Number || step.Hosts.Length > 1)
         && session.Plan.Steps.FirstOrDefault(other => other.IsChange)?.Number == next.Number
         && !session.Steps[next.Number - 1].ActedBefore;
@@ -75,6 +75,6 @@ internal static class RecheckRules
     private static bool IsStopFor(Session session, PlannedStep stop, PlannedStep step) =>
         stop.IsChange && stop.Number < step.Number
         && HostChangeRules.FindStepsOnSameHosts(stop, [step]).Any()
-        && InspectionFold.FindProgress(session, step)?.Hosts.Values.Any(host => host.FollowsStop) == true
+        && PreviewFold.FindProgress(session, step)?.Hosts.Values.Any(host => host.FollowsStop) == true
         && ServiceStopAnalyzer.IsStopFor(stop, step);
 }

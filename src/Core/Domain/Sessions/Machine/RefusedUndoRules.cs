@@ -42,7 +42,7 @@ internal static class RefusedUndoRules
     public static bool IsOffered(Session session, PlannedStep step)
     {
         var own = session.Steps[step.Number - 1];
-        var progress = HasRefusal(own) ? own : InspectionFold.FindProgress(session, step);
+        var progress = HasRefusal(own) ? own : PreviewFold.FindProgress(session, step);
         var refusing = progress?.Hosts.Values.Where(host => host.IsUndoRefused).ToList() ?? [];
         if (own.UndoObstacle is not null || !refusing.TrueForAll(host => host.IsUndoOffered))
             return false;
@@ -70,7 +70,7 @@ internal static class RefusedUndoRules
     public static string? FindObstacle(Session session, PlannedStep step)
     {
         var progress = session.Steps[step.Number - 1];
-        return DescribeObstacle(progress) ?? progress.UndoObstacle ?? DescribeObstacle(InspectionFold.FindProgress(session, step));
+        return DescribeObstacle(progress) ?? progress.UndoObstacle ?? DescribeObstacle(PreviewFold.FindProgress(session, step));
     }
 
     public static string? DescribeObstacle(StepProgress? progress) =>
@@ -107,7 +107,7 @@ internal static class RefusedUndoRules
 
     /// <summary>Returns whether the step's preview could not rule out changes to other rows than those that are saved.</summary>
     private static bool MayChangeUnsavedRows(Session session, PlannedStep step) =>
-        step.CapturesRows && InspectionFold.FindProgress(session, step) is { Findings.Loss: not null };
+        step.CapturesRows && PreviewFold.FindProgress(session, step) is { Findings.Loss: not null };
 
     private static StepEffect ApplyRefusals(StepEffect effect, Session session, PlannedStep step)
     {
@@ -138,7 +138,7 @@ internal static class RefusedUndoRules
             : null;
 
     private static UnsavedChange? FindUnsaved(Session session, PlannedStep step) =>
-        session.Steps[step.Number - 1].Unsaved ?? InspectionFold.FindProgress(session, step)?.Unsaved;
+        session.Steps[step.Number - 1].Unsaved ?? PreviewFold.FindProgress(session, step)?.Unsaved;
 
     private static RuleHit? FindApprovalRule(Session session, PlannedStep step)
     {
@@ -178,7 +178,7 @@ internal static class RefusedUndoRules
 
     private static bool IsRefusalKnown(Session session, PlannedStep step) => session.Steps[step.Number - 1].UndoObstacle is not null
         || FindUnsaved(session, step) is not null
-        || (InspectionFold.FindProgress(session, step) is { } inspection && HasRefusal(inspection));
+        || (PreviewFold.FindProgress(session, step) is { } inspection && HasRefusal(inspection));
 
     private static bool HasRefusal(StepProgress progress) =>
         progress is { WasUnsavedBefore: true } or { Unsaved: not null } || progress.Hosts.Values.Any(host => host.IsUndoRefused);

@@ -27,7 +27,7 @@ internal static class RunChangeAnalyzer
     {
         if (!PreviewStepFactory.ShowsEffect(step))
             return PreviewCoverage.None;
-        return InspectionFold.FindProgress(session, step) switch
+        return PreviewFold.FindProgress(session, step) switch
         {
             { State: StepState.Failed } or { State: StepState.Succeeded, IsPreviewComplete: false } => PreviewCoverage.Incomplete,
             { State: StepState.Succeeded, IsPreviewComplete: true } => PreviewCoverage.Complete,

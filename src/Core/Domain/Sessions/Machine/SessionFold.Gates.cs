@@ -112,7 +112,7 @@ internal static partial class SessionFold
 
     private static InspectionView? MergeInspections(Session session, List<PlannedStep> copies)
     {
-        var views = copies.Select(step => InspectionFold.BuildView(session, step) ?? InspectionFold.BuildUndoView(session, step))
+        var views = copies.Select(step => PreviewFold.BuildView(session, step) ?? PreviewFold.BuildUndoView(session, step))
             .OfType<InspectionView>().ToList();
         if (views.Count <= 1)
             return views.FirstOrDefault();

@@ -88,7 +88,7 @@ internal static class SessionFrameFactory
             ChangeScope = HostChangeRules.CreateScope(session, step, isRollback),
             Estimate = estimate,
             ApprovalRequestedAt = InstalledSourceRules.FindRequestTime(session, step, execution),
-            ApprovedSessions = isRollback ? default : InspectionFold.FindShownSessions(session, step),
+            ApprovedSessions = isRollback ? default : PreviewFold.FindShownSessions(session, step),
         };
     }
 

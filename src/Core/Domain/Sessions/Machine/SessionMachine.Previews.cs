@@ -25,7 +25,7 @@ internal static partial class SessionMachine
             return true;
         var progress = session.Steps[number - 1];
         if (progress is not { Reason: StepReason.DigestMismatch, MayHaveActed: false }
-            || InspectionFold.FindProgress(session, step) is not { } preview)
+            || PreviewFold.FindProgress(session, step) is not { } preview)
             return false;
         var isUpgraded = progress.WorkerRelease is { } release && preview.WorkerRelease != release;
         var canListAgain = HostPreviews.ListsMatches(step) && CanPreviewAgain(session, step);
@@ -36,14 +36,14 @@ internal static partial class SessionMachine
     }
 
     private static bool CanPreviewAgain(Session session, PlannedStep step) =>
-        InspectionFold.FindProgress(session, step) is { } preview && session.Steps[preview.Number - 1].Attempt < MaxListAttempts;
+        PreviewFold.FindProgress(session, step) is { } preview && session.Steps[preview.Number - 1].Attempt < MaxListAttempts;
 
     /// <summary>Lists a step, its preview and the later steps that one new approval should cover too.</summary>
     private static int[] ListOutdatedSteps(Session session, PlannedStep step)
     {
         var later = session.Plan.Steps.Skip(step.Number)
             .Where(other => session.Steps[other.Number - 1].State == StepState.Approved && HostPreviews.AreShared(step, other));
-        return [InspectionFold.FindProgress(session, step)!.Number, step.Number, .. later.Select(other => other.Number)];
+        return [PreviewFold.FindProgress(session, step)!.Number, step.Number, .. later.Select(other => other.Number)];
     }
 
     /// <summary>The run continues at the step that is retried last.</summary>

@@ -10,7 +10,7 @@ internal static class PrivateEditFinder
     /// <summary>Includes the previews of those steps, which a request for another step of their group shows too.</summary>
     public static IEnumerable<int> ListSteps(Session session)
     {
-        var edits = session.Plan.Steps.Select(step => InspectionFold.WithEstimate(session, step))
+        var edits = session.Plan.Steps.Select(step => PreviewFold.WithEstimate(session, step))
             .Where(step => HostContentDetector.MayShowContent(step) && !IsReportedPublic(session, step))
             .ToList();
         var previewIds = edits.Select(step => step.Preview?.PreviewStepId).OfType<string>().ToHashSet(StringComparer.Ordinal);
@@ -19,6 +19,6 @@ internal static class PrivateEditFinder
     }
 
     private static bool IsReportedPublic(Session session, PlannedStep step) =>
-        InspectionFold.FindProgress(session, step) is { } preview
+        PreviewFold.FindProgress(session, step) is { } preview
         && session.Plan.Steps[step.Number - 1].HostNames.All(host => preview.Hosts.GetValueOrDefault(host) is { HasOnlyPublicFiles: true });
 }

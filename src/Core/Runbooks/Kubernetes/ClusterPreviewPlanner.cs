@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Kubernetes;
 
 /// <summary>Inspects a change in a cluster before the approval, with a dry run or a check of its permission.</summary>
-internal sealed class ClusterInspector : IInspector
+internal sealed class ClusterPreviewPlanner : IPreviewPlanner
 {
     /// <summary>The verbs whose dry run enters no pod.</summary>
     private static readonly string[] InspectedVerbs =
@@ -18,7 +18,7 @@ internal sealed class ClusterInspector : IInspector
     private static readonly string[] InspectedHelmVerbs = ["install", "upgrade", "rollback", "uninstall"];
     private static readonly string[] VerbsWithoutPermissions = ["exec", "scale", "rollout", "cordon", "uncordon", "drain"];
 
-    public PlannedStep? PlanInspection(PlannedStep step, InspectionScope scope)
+    public PlannedStep? PlanPreview(PlannedStep step, PreviewContext scope)
     {
         if (KubeCommandText.FindExecNamespace(step, step.Cluster!) is { } entered)
             return PlanAccessCheck(step, entered, scope);
@@ -34,7 +34,7 @@ internal sealed class ClusterInspector : IInspector
     }
 
     /// <summary>kubectl exec has no dry run, but the API server can check its permission.</summary>
-    private static PlannedStep? PlanAccessCheck(PlannedStep step, string entered, InspectionScope scope)
+    private static PlannedStep? PlanAccessCheck(PlannedStep step, string entered, PreviewContext scope)
     {
         StepCommand command = new() { Argv = ["kubectl", "auth", "can-i", "create", "pods", "--subresource=exec", "--namespace", entered] };
 

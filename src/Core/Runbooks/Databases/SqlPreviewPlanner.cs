@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>Checks the syntax and privileges of SQL before the approval. Only <c>preview: auto</c> executes it.</summary>
-internal sealed class SqlInspector : IInspector
+internal sealed class SqlPreviewPlanner : IPreviewPlanner
 {
     private static readonly StepCommand CheckCommand = new() { Argv = [SqlScript.PrecheckCommand] };
 
@@ -38,7 +38,7 @@ internal sealed class SqlInspector : IInspector
         };
     }
 
-    public PlannedStep? PlanInspection(PlannedStep step, InspectionScope scope)
+    public PlannedStep? PlanPreview(PlannedStep step, PreviewContext scope)
     {
         if (SqlScript.IsCheck(step.Command) || !scope.CanRead(CheckCommand))
             return null;

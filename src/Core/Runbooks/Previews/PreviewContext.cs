@@ -3,8 +3,8 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Previews;
 
-/// <summary>What an <see cref="IInspector"/> can ask about the run and the policy while it plans the inspection of one step.</summary>
-internal sealed record InspectionScope
+/// <summary>What an <see cref="IPreviewPlanner"/> can ask about the run and the policy while it plans the inspection of one step.</summary>
+internal sealed record PreviewContext
 {
     /// <summary>Whether the result only informs, and leaves the plan and its digests as they are.</summary>
     public bool IsEstimate { get; init; }

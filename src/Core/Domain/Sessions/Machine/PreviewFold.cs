@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>Keeps the state of inspections, and finds a step's inspection wherever it is recorded (ADR 47).</summary>
-internal static class InspectionFold
+internal static class PreviewFold
 {
     public static Session ApplyStarted(Session session, InspectionStarted e)
     {

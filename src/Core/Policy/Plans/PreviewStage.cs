@@ -12,13 +12,13 @@ namespace Cavra.Actors.Policy.Plans;
 /// Asks each change that a person approves for its inspection, whatever its caller and target (ADR 47). One that binds its command becomes
 /// part of the step. Any other is an estimate, which leaves the plan as it is.
 /// </summary>
-internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
+internal sealed class PreviewStage(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
 {
     private const int MaxEstimates = 20;
 
     public List<StepEstimate> Estimates { get; } = [];
 
-    /// <inheritdoc cref="CompiledPlan.InspectionReads"/>
+    /// <inheritdoc cref="CompiledPlan.PreviewReads"/>
     public List<PlannedStep> Reads { get; } = [];
 
     private CredentialFileDetector CredentialFiles => field ??= new(request.Policy.CredentialFiles);
@@ -35,10 +35,10 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
         foreach (var (number, firstStep) in approved)
         {
             var (step, source) = steps[number - 1];
-            if (step is not { IsChange: true, EnforceReadOnly: false } || TargetKinds.Find<IInspector>(source) is not { } inspector)
+            if (step is not { IsChange: true, EnforceReadOnly: false } || TargetKinds.Find<IPreviewPlanner>(source) is not { } inspector)
                 continue;
             var binder = request.IsAdHoc ? inspector as IBindingInspector : null;
-            if (binder?.PlanInspection(step, CreateScope(step, firstStep: 1, isEstimate: false)) is { } inspected)
+            if (binder?.PlanPreview(step, CreateScope(step, firstStep: 1, isEstimate: false)) is { } inspected)
                 AddInspection(binder.Bind(inspected, source, request), step, source);
             else if (firstStep <= number && CanEstimate && NeedsEstimate(step, source) && !DependsOnItems(firstStep, number))
                 AddEstimate(inspector, step, firstStep);
@@ -68,21 +68,21 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
         steps[index] = (shared, steps[index].Step);
     }
 
-    private void AddEstimate(IInspector inspector, PlannedStep step, int firstStep)
+    private void AddEstimate(IPreviewPlanner inspector, PlannedStep step, int firstStep)
     {
-        var inspected = inspector.PlanInspection(step, CreateScope(step, firstStep, isEstimate: true));
+        var inspected = inspector.PlanPreview(step, CreateScope(step, firstStep, isEstimate: true));
         if (inspected?.Inspection is { IsForbidden: false } inspection)
             Estimates.Add(new() { StepNumber = step.Number, Inspection = inspection, HostChange = inspected.HostChange });
     }
 
     /// <param name="firstStep">The first step that has not run when the inspection does.</param>
-    private InspectionScope CreateScope(PlannedStep step, int firstStep, bool isEstimate) => new()
+    private PreviewContext CreateScope(PlannedStep step, int firstStep, bool isEstimate) => new()
     {
         IsEstimate = isEstimate,
         Request = request,
         EarlierChanges = steps.Take((firstStep - 1)..(step.Number - 1)).Select(entry => entry.Planned)
             .Where(earlier => earlier is { IsProvenReadOnly: false, Omitted: null }),
-        CanRead = command => CanRead(InspectionReadRule.CreateRead(step, command)),
+        CanRead = command => CanRead(PreviewReadRule.CreateRead(step, command)),
         CheckUserSwitch = CheckUserSwitch,
         IsCredentialFile = path => CredentialFiles.IsCredentialFile(path),
         CredentialFiles = request.Policy.OwnCredentialFiles,
@@ -91,7 +91,7 @@ internal sealed class InspectionStage(CompileRequest request, List<(PlannedStep 
     private bool CanRead(PlannedStep read)
     {
         // Whoever asks for this mode wants to approve reads too.
-        if (request.Mode == ValidationMode.PerStep || !InspectionReadRule.Allows(read, request.Profile, request.Policy))
+        if (request.Mode == ValidationMode.PerStep || !PreviewReadRule.Allows(read, request.Profile, request.Policy))
             return false;
         if (request.ExternalDecisions?.AllowsRead(read) == false || request.RequirementsAllowRead?.Invoke(read) == false)
             return false;

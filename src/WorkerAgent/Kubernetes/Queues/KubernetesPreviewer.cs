@@ -7,7 +7,7 @@ using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Queues;
 
 /// <summary>Dry-runs a command before its approval, as if the commands before it had run. An instance serves one estimate.</summary>
-internal sealed class KubernetesEstimator(CommandInvocation invocation, KubernetesSession session, EarlierChanges earlier)
+internal sealed class KubernetesPreviewer(CommandInvocation invocation, KubernetesSession session, EarlierChanges earlier)
 {
     private const string NotKnown = "Warning: the result is not known yet, because an earlier step may change the same objects.\n";
     private const string Dependency = "it depends on an earlier step, whose result is not known yet";

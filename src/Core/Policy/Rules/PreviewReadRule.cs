@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>Decides whether the read of an inspection can run before anyone has approved its step. Servers and workers both ask.</summary>
-public static class InspectionReadRule
+public static class PreviewReadRule
 {
     /// <summary>Returns the step that policy sees for a read on the target of a change.</summary>
     public static PlannedStep CreateRead(PlannedStep change, StepCommand command)

@@ -7,7 +7,7 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Approvals;
 
 /// <summary>Adds the reports of inspections without a preview step to the findings of their approvals.</summary>
-internal sealed class InspectionFindingsReader(DatabaseExecutor database)
+internal sealed class UnnumberedPreviewReader(DatabaseExecutor database)
 {
     private const int MaxChunks = 256;
 
