@@ -36,6 +36,7 @@ using Cavra.Actors.Cli.Policy;
 using Cavra.Actors.Cli.Retention;
 using Cavra.Actors.Cli.Runbooks;
 using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Schedules;
 using Cavra.Actors.Cli.Setup;
 using Cavra.Actors.Cli.Shell;

@@ -2,7 +2,7 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Admission;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks;

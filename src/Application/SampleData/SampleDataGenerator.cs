@@ -5,7 +5,7 @@ using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Completion;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Parsing;
+using Cavra.Actors.Cli.Runs.AdHoc;
 
 namespace Cavra.Actors.Cli.Clouds;
 

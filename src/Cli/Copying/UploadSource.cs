@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Wire;

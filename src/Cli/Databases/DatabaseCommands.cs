@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Targets;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client.Models;

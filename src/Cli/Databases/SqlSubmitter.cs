@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;

@@ -1,7 +1,7 @@
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

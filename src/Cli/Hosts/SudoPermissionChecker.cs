@@ -1,9 +1,9 @@
 using Cavra.Actors.Cli.Targets;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Installation.Processes;
 using Cavra.Actors.Runbooks.Hosts;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using InventoryHost = Cavra.Actors.Client.Models.InventoryHost;

@@ -1,7 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Editing;
-using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Commands;
 

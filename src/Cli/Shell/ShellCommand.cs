@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Shell.Input;
 using Cavra.Actors.Wire;
 

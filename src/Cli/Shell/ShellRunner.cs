@@ -1,7 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Databases;
-using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Runs;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Shell.Input;
 using Cavra.Actors.Cli.Terminal;

@@ -1,5 +1,5 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Runs.AdHoc;
 
 namespace Cavra.Actors.Cli.Shell;
 

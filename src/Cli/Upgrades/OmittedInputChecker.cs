@@ -1,6 +1,7 @@
 using Cavra.Actors.Client;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Validation;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Inputs;

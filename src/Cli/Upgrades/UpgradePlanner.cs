@@ -7,6 +7,8 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Admission;
+using Cavra.Actors.Policy.Plans.Preparation;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;

@@ -1,4 +1,3 @@
-
 namespace Cavra.Actors.Approvals;
 
 /// <summary>

@@ -1,5 +1,5 @@
 using Cavra.Actors.Application.Registries;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Admission;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 

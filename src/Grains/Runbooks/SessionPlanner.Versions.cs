@@ -1,4 +1,4 @@
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Preparation;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 

@@ -1,6 +1,6 @@
 using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Approvals;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Decisions;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

@@ -2,7 +2,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Inspections;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Execution;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.IO.Pipelines;
-using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Runbooks.AdHoc;

@@ -1,4 +1,4 @@
-using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Shell;
 using Cavra.Actors.CommandAnalysis;
 

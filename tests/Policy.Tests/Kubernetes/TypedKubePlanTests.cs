@@ -1,7 +1,8 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Policy.Privacy;
+using Cavra.Actors.Policy.Plans.Admission;
+using Cavra.Actors.Policy.Plans.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Presets;
 using Cavra.Actors.Runbooks;

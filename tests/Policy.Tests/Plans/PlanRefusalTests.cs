@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Admission;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Decisions;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;

@@ -1,6 +1,8 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Admission;
+using Cavra.Actors.Policy.Plans.Completion;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;

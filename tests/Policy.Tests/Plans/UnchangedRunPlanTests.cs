@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Admission;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Sessions.OnFailure;

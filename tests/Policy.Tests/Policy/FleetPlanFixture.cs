@@ -3,6 +3,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Admission;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Model;

@@ -2,6 +2,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Admission;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;

@@ -1,7 +1,8 @@
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans;
-using Cavra.Actors.Policy.Privacy;
+using Cavra.Actors.Policy.Plans.Admission;
+using Cavra.Actors.Policy.Plans.Privacy;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Sessions;

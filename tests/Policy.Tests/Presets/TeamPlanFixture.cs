@@ -2,6 +2,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Previews;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Sessions;

@@ -6,6 +6,7 @@ using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Probes;
 using Cavra.Actors.Hosts.Programs;
 using Cavra.Actors.Hosts.Scripts;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
+using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Properties;
 using FsCheck;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 

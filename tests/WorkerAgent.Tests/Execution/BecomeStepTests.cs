@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;

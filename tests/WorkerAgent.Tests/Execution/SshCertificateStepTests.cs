@@ -4,6 +4,7 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;

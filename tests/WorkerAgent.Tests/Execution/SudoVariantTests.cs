@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;

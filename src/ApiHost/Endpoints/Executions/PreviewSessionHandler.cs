@@ -9,7 +9,7 @@ using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Pages;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Admission;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Pages;

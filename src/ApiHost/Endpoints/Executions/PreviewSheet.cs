@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Decisions;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;

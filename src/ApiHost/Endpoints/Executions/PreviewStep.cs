@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Decisions;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.StepConnectors;

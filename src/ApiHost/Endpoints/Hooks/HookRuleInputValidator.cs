@@ -1,7 +1,7 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Validation;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Loading;

@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Editing;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.CommandAnalysis;
 

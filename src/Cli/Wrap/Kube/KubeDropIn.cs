@@ -1,6 +1,6 @@
 using Cavra.Actors.Cli.Copying;
-using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Kubernetes.Typed;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Cli.Wrap.Processes;
 using Cavra.Actors.Cli.Wrap.Ssh;

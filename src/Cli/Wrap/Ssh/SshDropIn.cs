@@ -1,5 +1,5 @@
 using System.Text.Unicode;
-using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Client.Models;

@@ -1,4 +1,3 @@
-
 namespace Cavra.Actors.Sessions;
 
 /// <summary>The acknowledgement of a frame that a worker sent.</summary>

@@ -33,6 +33,9 @@ public sealed record InputFile(string Input, string Name, long Size, string Sha2
     /// <summary>The directory in which a command finds its copy of the step's folder.</summary>
     public const string StepFolderPath = "/run/cavra/folder";
 
+    /// <summary>Returns whether a path is <see cref="StepFolderPath"/> or below it.</summary>
+    public static bool IsInStepFolder(string path) => path == StepFolderPath || path.StartsWith(StepFolderPath + "/", StringComparison.Ordinal);
+
     /// <summary>
     /// The file's path as seen by the step. Characters that a program might interpret specially are replaced with underscores.
     /// </summary>

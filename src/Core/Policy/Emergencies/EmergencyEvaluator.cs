@@ -1,5 +1,4 @@
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Expressions;

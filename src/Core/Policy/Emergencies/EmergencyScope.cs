@@ -1,4 +1,3 @@
-using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Expressions;

@@ -1,6 +1,5 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy.Databases;
-using Cavra.Actors.Policy.Privacy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks;

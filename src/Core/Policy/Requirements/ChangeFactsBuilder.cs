@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Expressions;

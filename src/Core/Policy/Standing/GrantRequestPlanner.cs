@@ -1,7 +1,6 @@
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Policy.Databases;
-using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Runbooks.Digests;

@@ -43,7 +43,7 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
         step.Files.IsDefault ? null : step.Files.FirstOrDefault(file => file.Input == InputFile.StepFolderInputName);
 
     /// <summary>Returns whether a working directory is the copy of the folder or one of its subdirectories.</summary>
-    internal static bool IsInCopy(string directory) => directory == CopyPath || directory.StartsWith(CopyPath + "/", StringComparison.Ordinal);
+    internal static bool IsInCopy(string directory) => InputFile.IsInStepFolder(directory);
 
     /// <summary>Returns an error message if a folder is too large to copy to the hosts of an SSH step, or null.</summary>
     public static string? ValidateSizes(Runbook runbook) => runbook.EnumerateAllSteps().Select(s => s.Step)

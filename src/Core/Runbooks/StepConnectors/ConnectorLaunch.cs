@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
@@ -47,12 +48,12 @@ public sealed record ConnectorLaunch
     public string? PasswordCredentialId { get; init; }
 
     /// <summary>The placeholder line in <see cref="InputScript"/> that is replaced with the secret variable assignments.</summary>
-    public const string SecretsMarker = "#cavra-secrets\n";
+    public const string SecretsMarker = RemoteScriptBuilder.SecretsMarker;
 
     /// <summary>
     /// The placeholder line in <see cref="InputScript"/> that is replaced with commands that create the step's files under <c>$cavra_files</c>.
     /// </summary>
-    public const string FilesMarker = "#cavra-files\n";
+    public const string FilesMarker = RemoteScriptBuilder.FilesMarker;
 
     /// <summary>
     /// Whether a remote launcher reads <see cref="InputScript"/>. If so, the script is prefixed with its length and followed by the password,
@@ -162,9 +163,3 @@ public sealed record ConnectorLogin(string Host, string Address, int Port, strin
     /// </summary>
     public required string BannerPrefix { get; init; }
 }
-
-/// <summary>
-/// The markers that delimit a command's output within the streams of a connector's process. Text before <paramref name="Begin"/> comes from
-/// the connector. On standard error, <paramref name="End"/> is followed by the exit code and a line feed.
-/// </summary>
-public sealed record CommandOutputMarkers(string Begin, string End);

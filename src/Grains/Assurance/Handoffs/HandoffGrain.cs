@@ -3,7 +3,7 @@ using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Completion;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;

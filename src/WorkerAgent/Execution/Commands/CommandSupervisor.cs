@@ -1,6 +1,6 @@
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Hosts.Terminals;
-using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Privacy;
 using Cavra.Actors.WorkerAgent.Execution.Terminals;

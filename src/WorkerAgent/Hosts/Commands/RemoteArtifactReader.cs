@@ -1,5 +1,5 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;

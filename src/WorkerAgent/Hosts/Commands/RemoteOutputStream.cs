@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Commands;

@@ -1,7 +1,7 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Decisions;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;

@@ -2,7 +2,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Loops;
 using Cavra.Actors.Domain.Sessions.Views;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Decisions;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;

@@ -1,5 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Events;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Admission;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;

@@ -2,7 +2,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Admission;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;

@@ -1,5 +1,5 @@
 using Cavra.Actors.Domain.Journal;
-using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Plans.Decisions;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.StepConnectors;

@@ -3,6 +3,7 @@ using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Probes;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.StepData;

@@ -8,6 +8,7 @@ using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Hosts.Prompts;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Hosts.Sudo;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Hosts.TrailingReads;

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -1,0 +1,7 @@
+namespace Cavra.Actors.Hosts.Calls;
+
+/// <summary>
+/// The markers that delimit a command's output within the streams of a connector's process. Text before <paramref name="Begin"/> comes from
+/// the connector. On standard error, <paramref name="End"/> is followed by the exit code and a line feed.
+/// </summary>
+public sealed record CommandOutputMarkers(string Begin, string End);

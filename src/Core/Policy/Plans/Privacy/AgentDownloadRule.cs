@@ -1,0 +1,45 @@
+using Cavra.Actors.Hosts.Copying;
+using Cavra.Actors.Policy.Kubernetes;
+using Cavra.Actors.Policy.SensitiveReads;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Policy.Plans.Privacy;
+
+/// <summary>Keeps credential files from AI agents, because a download is not masked. Only the host or pod knows where a path leads.</summary>
+internal static class AgentDownloadRule
+{
+    /// <summary>Refuses a path that names a credential file, and plans the checks for any other.</summary>
+    public static void Apply(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps, List<Refusal> problems)
+    {
+        var index = steps.FindIndex(entry => entry.Planned.Copy is { Upload: null, IsOutput: false, Export: null });
+        if (!request.IsForAiAgent || index < 0)
+            return;
+
+        var step = steps[index].Planned;
+        var copy = step.Copy!;
+        if (new CredentialFileDetector(request.Policy.CredentialFiles).IsCredentialFile(copy.Path))
+        {
+            problems.Add(Refusal.Create(ApiError.PersonRequired, CredentialGuardScript.FormatRefusal(copy.Path)));
+            return;
+        }
+
+        ImmutableArray<string> patterns = [.. CredentialFileDetector.ShippedPatterns.Union(request.Policy.CredentialFiles, StringComparer.Ordinal)];
+        var canReadUnasked = request.Environment != TargetEnvironment.Prod || request.Policy.ShouldAutoApproveReads(request.Profile);
+        var guarded = step with
+        {
+            Copy = copy with { RefusedPaths = CredentialGuardScript.ToExpression(patterns) },
+            Inspection = canReadUnasked ? CreateInspection(step, patterns) : null,
+        };
+        steps[index] = (guarded, steps[index].Step);
+    }
+
+    private static PlannedInspection CreateInspection(PlannedStep step, ImmutableArray<string> patterns)
+    {
+        ImmutableArray<FileSearch> searches = [new(step.Copy!.Path, IsRecursive: false, [], [])];
+        return step is { Cluster: { } cluster, Copy.Pod: { } pod }
+            ? new PodRead(cluster.DefaultNamespace, pod, searches).ToInspection()
+            : new() { Command = new() { Argv = ["ls"] }, Searches = searches, CredentialFiles = patterns };
+    }
+}
