@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Loops;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
@@ -230,4 +231,26 @@ internal sealed record Session
             if (Approvals[index].Id == id) return this with { Approvals = Approvals.SetItem(index, change(Approvals[index])) };
         throw new InvalidOperationException($"Run {Id} has no approval {id}.");
     }
+
+    /// <summary>Returns the first pending step at or after the cursor, or the last step number plus one if none remains.</summary>
+    public int GetNextStepNumber()
+    {
+        if (Cleanup is { } cleanup)
+            return cleanup.Started.StepNumbers.FirstOrDefault(number => Steps[number - 1].IsAhead, Steps.Length + 1);
+        for (var number = LoopSchedule.FindLoop(this, Cursor)?.First ?? Cursor; number <= Steps.Length; number++)
+        {
+            if (!Steps[number - 1].IsAhead)
+                continue;
+            var isLoop = LoopSchedule.FindLoop(this, number) is { IsNested: true };
+            return (isLoop ? new LoopSchedule(this, Plan.Steps[number - 1]).FindTurn()?.Step.Number : null) ?? number;
+        }
+
+        return Steps.Length + 1;
+    }
+
+    /// <summary>Returns whether this attempt of a step, or of its rollback, is the one that is dispatched.</summary>
+    public bool IsAttemptRunning(int step, int attempt, bool isRollback) =>
+        Run is { } execution && execution.Key.Step == step && execution.Key.Attempt == attempt && execution.Key.IsRollback == isRollback;
+
+    public bool HasPreviews() => Plan.Steps.Any(step => step.Preview is not null || step.InspectsItself);
 }

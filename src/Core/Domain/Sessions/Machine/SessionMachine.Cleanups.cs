@@ -36,7 +36,7 @@ internal static partial class SessionMachine
         if (CleanupRules.ListDue(session) is not [_, ..] due)
             return false;
 
-        VoidOpenApproval(turn);
+        turn.Approvals.VoidOpen();
         if (session.Run is not null)
             turn.EmitEvent(new SessionDirective { Directive = "cancel", Reason = cancel.Reason, StopBy = GetStopDeadline(turn) });
         StartCleanup(turn, new()

@@ -64,7 +64,7 @@ internal static partial class SessionMachine
 
     private static DirectiveView CreateResumeDirective(Session session, string prefix, ImmutableArray<int> retrySteps)
     {
-        var next = GetNextStepNumber(session with { Cursor = GetResumeCursor(session) });
+        var next = (session with { Cursor = GetResumeCursor(session) }).GetNextStepNumber();
         if (CleanupRules.ListReversed(session).Any())
             prefix += "without the preparation that the cleanup removed, ";
         var skippedSteps = retrySteps.RemoveAll(number => number >= next || session.Steps[number - 1].State == StepState.Succeeded);

@@ -6,25 +6,14 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>Ends the reads that follow a log after a run's last change. Stopping one is its normal end, so the step succeeds.</summary>
 internal static partial class SessionMachine
 {
-    private static bool IsFollowRunning(Session session) =>
-        session.Run is { IsInspection: false, Stop: null } run && session.Plan.Steps[run.Key.Step - 1].IsFollow;
-
-    private static bool EndsFollow(StepReason? reason) => reason is StepReason.Timeout or StepReason.ConnectionLost;
-
-    private static HostProgress ToEndedFollow(HostProgress host) =>
-        new() { Host = host.Host, State = StepState.Succeeded, Outcome = StepOutcome.Succeeded };
-
-    private static HostProgress AcceptEndOfFollow(Session session, HostProgress host) =>
-        IsFollowRunning(session) && EndsFollow(host.Reason) ? ToEndedFollow(host) : host;
-
     /// <summary>Ends the run. The worker kills the command when it is released.</summary>
     private static SessionDecision CancelFollow(SessionTurn turn, CancelSession cancel)
     {
         var run = turn.Session.Run!;
-        EnsureStepStarted(turn);
+        turn.Output.EnsureStepStarted();
         var running = turn.Session.Steps[run.Key.Step - 1].Hosts.Values.Where(host => host.State == StepState.Running).ToList();
         if (running.Count > 0)
-            EmitHostProgress(turn, run.Key, run.LastStreamSeq + 1, [.. running.Select(ToEndedFollow)]);
+            turn.Output.EmitHostProgress(run.Key, run.LastStreamSeq + 1, [.. running.Select(FollowRules.ToEndedFollow)]);
         turn.EmitEvent(new StepCompleted { Step = run.Key.Step, Attempt = run.Key.Attempt, Outcome = StepOutcome.Succeeded, Detail = cancel.Reason });
         for (var number = run.Key.Step + 1; number <= turn.Session.Steps.Length; number++)
             SkipStep(turn, number, cancel.Reason);

@@ -1,8 +1,5 @@
-using Cavra.Actors.Credentials;
 using Cavra.Actors.Domain.Sessions.Events;
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
@@ -11,80 +8,6 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {
-    /// <summary>The maximum chunk length, in characters, for output that arrives with the result instead of being streamed.</summary>
-    private const int MaxOutputChunkLength = 32 * 1024;
-
-    private static bool IsAttemptRunning(Session session, int step, int attempt, bool isRollback) =>
-        session.Run is { } execution && execution.Key.Step == step && execution.Key.Attempt == attempt && execution.Key.IsRollback == isRollback;
-
-    private static SessionDecision HandleStepStarted(SessionTurn turn)
-    {
-        if (turn.Session.Run is { Started: true } or { IsInspection: true })
-            return SessionTurn.CreateNoOp("duplicate");
-        EnsureStepStarted(turn);
-        return turn.ToAcceptedDecision();
-    }
-
-    /// <summary>Records the step's start when its first frame arrives. A rollback's start is already recorded.</summary>
-    private static void EnsureStepStarted(SessionTurn turn)
-    {
-        var execution = turn.Session.Run!;
-        if (execution.Started || execution.Key.IsRollback)
-            return;
-        turn.EmitEvent(new StepStarted { Step = execution.Key.Step, Attempt = execution.Key.Attempt });
-    }
-
-    private static SessionDecision HandleStepOutput(SessionTurn turn, StepOutputFrame frame)
-    {
-        var lastStoredSeq = turn.Session.Run!.LastStreamSeq;
-        if (frame.StreamSeq <= lastStoredSeq)
-            return SessionTurn.CreateNoOp("duplicate", lastStoredSeq);
-        if (frame.StreamSeq != lastStoredSeq + 1)
-            return SessionTurn.CreateRefusal(ApiError.OutOfOrder, $"output chunk {lastStoredSeq + 1} is missing", lastStoredSeq);
-        if (turn.Session.Run.IsInspection)
-            return HandleInspectionOutput(turn, frame);
-        if (frame.ChunkType == KubernetesRequestRecord.ChunkType)
-            return HandleKubernetesRequest(turn, frame);
-        if (frame.ChunkType == FileChangeRecord.ChunkType)
-            return HandleFileChange(turn, frame);
-        if (frame.ChunkType == RowChangeRecord.ChunkType)
-            return HandleRowChange(turn, frame);
-        if (frame.ChunkType is not ("stdout" or "stderr" or "status" or "hosts"))
-            return SessionTurn.CreateRefusal(ApiError.ValidationFailed, "chunk_type must be stdout, stderr, status, hosts, kubernetes, file or rows", lastStoredSeq);
-        if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame) is { } unknownHost)
-            return SessionTurn.CreateRefusal(ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {unknownHost}", lastStoredSeq);
-        EnsureStepStarted(turn);
-        if (frame.ChunkType == "hosts")
-            EmitHostProgress(turn, turn.Session.Run!.Key, frame.StreamSeq, frame.Hosts.IsDefault ? [] : frame.Hosts);
-        else
-            EmitOutputChunk(turn, frame.StreamSeq, frame.ChunkType, frame.Data, frame.Host);
-        return turn.ToAcceptedDecision(frame.StreamSeq);
-    }
-
-    private static void EmitHostProgress(SessionTurn turn, RunKey key, long streamSeq, ImmutableArray<HostProgress> hosts)
-    {
-        var reported = StepHostFold.FilterUnchangedReports(hosts).Select(StepHostFold.NormalizeReportedProgress);
-        hosts = [.. reported.Select(host => WorkerMoveRules.NameWorkers(turn.Session, AcceptEndOfFollow(turn.Session, host)))];
-        turn.EmitEvent(new StepHosts { Step = key.Step, StreamSeq = streamSeq, Attempt = key.Attempt, IsRollback = key.IsRollback, Hosts = hosts });
-    }
-
-    private static void EmitOutputChunk(SessionTurn turn, long streamSeq, string chunkType, string data, string? host = null)
-    {
-        var execution = turn.Session.Run!;
-        turn.EmitEvent(new StepOutput
-        {
-            Step = execution.Key.Step,
-            StreamSeq = streamSeq,
-            ChunkType = chunkType,
-            Data = data,
-            Attempt = execution.Key.Attempt,
-            IsRollback = execution.Key.IsRollback,
-            Offset = execution.Bytes,
-            Host = host,
-            IsPrivate = turn.Session.Plan.Steps[execution.Key.Step - 1].HasPrivateOutput,
-        });
-    }
-
     private static SessionDecision HandleResultFrame(SessionTurn turn, StepResultFrame frame)
     {
         var execution = turn.Session.Run!;
@@ -95,16 +18,16 @@ internal static partial class SessionMachine
         if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame.Hosts) is { } unknownHost)
             return SessionTurn.CreateRefusal(
                 ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {unknownHost}", execution.LastStreamSeq);
-        EnsureStepStarted(turn);
+        turn.Output.EnsureStepStarted();
         if (!frame.Hosts.IsDefaultOrEmpty)
-            EmitHostProgress(turn, execution.Key, execution.LastStreamSeq + 1, frame.Hosts);
+            turn.Output.EmitHostProgress(execution.Key, execution.LastStreamSeq + 1, frame.Hosts);
         if (execution.LastStreamSeq == 0)
         {
-            EmitUnstreamedOutput(turn, "stdout", frame.Stdout);
-            EmitUnstreamedOutput(turn, "stderr", frame.Stderr);
+            turn.Output.EmitUnstreamed("stdout", frame.Stdout);
+            turn.Output.EmitUnstreamed("stderr", frame.Stderr);
         }
 
-        if (IsFollowRunning(turn.Session) && EndsFollow(frame.Reason))
+        if (FollowRules.IsFollowRunning(turn.Session) && FollowRules.EndsFollow(frame.Reason))
             frame = frame with { Status = StepOutcome.Succeeded, Reason = null, ExitCode = null, Detail = "stopped following the log" };
         var step = turn.Session.Plan.Steps[frame.StepNumber - 1];
         var verdict = StepExecutionVerdict.FromResultFrame(frame, step, execution.Key.IsRollback, turn.Session.Steps[frame.StepNumber - 1]);
@@ -151,7 +74,7 @@ internal static partial class SessionMachine
     private static void EmitStepEnded(SessionTurn turn, StepResultFrame frame, StepExecutionVerdict verdict)
     {
         var number = frame.StepNumber;
-        var credentialIds = GetUsedCredentialIds(turn.Session, number, frame.CredentialIds);
+        var credentialIds = CredentialTracker.GetUsedCredentialIds(turn.Session, number, frame.CredentialIds);
         var shellChanges = ShellStateFold.FilterReportedChanges(turn.Session.Plan.Steps[number - 1], frame.ShellChanges);
         turn.EmitEvent(
             verdict.Reason is { } reason
@@ -192,103 +115,6 @@ internal static partial class SessionMachine
                     Detail = frame.Detail,
                 }
         );
-    }
-
-    /// <summary>Returns the credentials recorded as leased, plus those that the worker reports and the plan grants to the step.</summary>
-    private static ImmutableArray<string>? GetUsedCredentialIds(Session session, int step, ImmutableArray<string> reportedIds)
-    {
-        var known = session.Steps[step - 1].CredentialsUsed;
-        if (known.IsEmpty && reportedIds.IsDefaultOrEmpty)
-            return null;
-        var planned = session.Plan.Steps[step - 1].Credentials;
-        return [.. known.Union(reportedIds.IsDefault ? [] : reportedIds.Where(id => planned.Any(use => use.Id == id)), StringComparer.Ordinal)];
-    }
-
-    /// <summary>
-    /// Records a new lease for the running attempt, or a confirmed revocation at any time. The lease ledger has already verified ownership.
-    /// </summary>
-    private static SessionDecision HandleLeaseFrame(SessionTurn turn, WorkerId worker, LeaseFrame frame)
-    {
-        var session = turn.Session;
-        var isOpen = session.OpenLeases.Contains(frame.LeaseId);
-        if (frame.Revoked)
-        {
-            if (!isOpen)
-                return SessionTurn.CreateNoOp("duplicate");
-            turn.EmitEvent(
-                new CredentialRevoked
-                {
-                    Step = frame.StepNumber,
-                    CredentialIds = [frame.CredentialId],
-                    CredentialId = frame.CredentialId,
-                    LeaseId = frame.LeaseId,
-                    Attempt = frame.Attempt,
-                    IsRollback = frame.IsRollback,
-                }
-            );
-            return turn.ToAcceptedDecision();
-        }
-
-        if (isOpen)
-            return SessionTurn.CreateNoOp("duplicate");
-        if (!session.IsCurrentAssignment(worker, frame.AssignmentId) || !IsAttemptRunning(session, frame.StepNumber, frame.Attempt, frame.IsRollback))
-            return SessionTurn.CreateRefusal(
-                ApiError.StaleAssignment,
-                $"step {frame.StepNumber}, attempt {frame.Attempt} of assignment {frame.AssignmentId} is not the current attempt"
-            );
-        turn.EmitEvent(
-            new CredentialLeased
-            {
-                Step = frame.StepNumber,
-                CredentialIds = [frame.CredentialId],
-                CredentialId = frame.CredentialId,
-                LeaseId = frame.LeaseId,
-                Attempt = frame.Attempt,
-                TtlS = frame.TtlS,
-                IsRollback = frame.IsRollback,
-            }
-        );
-        return turn.ToAcceptedDecision();
-    }
-
-    /// <summary>
-    /// Records an issued SSH certificate. The worker receives the certificate only after this event is stored, so every login is recorded.
-    /// </summary>
-    private static SessionDecision HandleCertificateFrame(SessionTurn turn, CertificateFrame frame)
-    {
-        if (!IsAttemptRunning(turn.Session, frame.StepNumber, frame.Attempt, frame.IsRollback) || turn.Session.Run?.Stop is not null)
-            return SessionTurn.CreateRefusal(ApiError.StaleAssignment,
-                $"step {frame.StepNumber}, attempt {frame.Attempt} is either being stopped or not in progress");
-        turn.EmitEvent(
-            new CertificateIssued
-            {
-                Step = frame.StepNumber,
-                Attempt = frame.Attempt,
-                IsRollback = frame.IsRollback,
-                Host = frame.Host,
-                Login = frame.Login,
-                Account = frame.Account,
-                Serial = frame.Serial,
-                Fingerprint = frame.Fingerprint,
-                Authorities = frame.Authorities,
-                ValidUntil = frame.ValidUntil,
-                VaultRequestId = frame.VaultRequestId,
-            }
-        );
-        return turn.ToAcceptedDecision();
-    }
-
-    /// <summary>Stores output that arrived with the result because the worker did not stream it.</summary>
-    private static void EmitUnstreamedOutput(SessionTurn turn, string chunkType, string? text)
-    {
-        for (var offset = 0; offset < text?.Length;)
-        {
-            var length = Math.Min(MaxOutputChunkLength, text.Length - offset);
-            if (length < text.Length - offset && char.IsHighSurrogate(text[offset + length - 1]))
-                length--;
-            EmitOutputChunk(turn, turn.Session.Run!.LastStreamSeq + 1, chunkType, text.Substring(offset, length));
-            offset += length;
-        }
     }
 
     /// <summary>

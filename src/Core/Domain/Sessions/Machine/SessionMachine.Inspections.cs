@@ -1,6 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -24,7 +23,7 @@ internal static partial class SessionMachine
             return false;
         if (!session.Placement.Ready)
         {
-            if (session.Placement.Kind == PlacementKind.Held) QueueForWorker(turn);
+            if (session.Placement.Kind == PlacementKind.Held) turn.Placement.QueueForWorker();
             return true;
         }
 
@@ -52,22 +51,6 @@ internal static partial class SessionMachine
             AssignmentId = session.Placement.Assignment!.Value,
             ResultBy = turn.Now + duration + turn.Options.ResultGracePeriod,
         };
-    }
-
-    private static SessionDecision HandleInspectionOutput(SessionTurn turn, StepOutputFrame frame)
-    {
-        if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame) is { } host)
-            return SessionTurn.CreateRefusal(ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {host}", frame.StreamSeq - 1);
-        turn.EmitEvent(new InspectionOutput
-        {
-            Step = frame.StepNumber,
-            StreamSeq = frame.StreamSeq,
-            Data = frame.Data,
-            Host = frame.Host,
-            Hosts = frame.Hosts,
-            Request = frame.KubernetesRequest,
-        });
-        return turn.ToAcceptedDecision(frame.StreamSeq);
     }
 
     private static SessionDecision HandleInspectionResult(SessionTurn turn, StepResultFrame frame)

@@ -11,7 +11,7 @@ internal static partial class SessionMachine
     {
         var session = turn.Session;
         if (session.Placement.Kind == PlacementKind.Offered)
-            return FailAssignment(turn, AssignmentFailure.WorkerLost, "the worker was lost before it was ready", null);
+            return turn.Placement.FailAssignment(AssignmentFailure.WorkerLost, "the worker was lost before it was ready", null);
         if (session.Run is not null)
         {
             HandleLostStepExecution(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost, disconnect.IsSilent
@@ -40,35 +40,6 @@ internal static partial class SessionMachine
                     Detail = "the worker was lost between steps",
                 }
             );
-        return turn.ToAcceptedDecision();
-    }
-
-    private static SessionDecision HandleWorkerReconnected(SessionTurn turn, SessionInput.WorkerReconnected reconnect)
-    {
-        // A worker keeps its assignments while it is upgraded.
-        var session = turn.Session;
-        var newRelease = reconnect.Release != session.Placement.Release && HasPreviews(session) ? reconnect.Release : null;
-        if (!session.Placement.Lost && newRelease is null) return turn.ToAcceptedDecision();
-        turn.EmitEvent(new WorkerRecovered { WorkerId = reconnect.Worker, AssignmentId = reconnect.Assignment, WorkerRelease = newRelease });
-        return turn.ToAcceptedDecision();
-    }
-
-    /// <summary>
-    /// Releases the worker of a session that is waiting for a person. A worker that is shutting down keeps the assignment for when it
-    /// returns. A slot that another session needs is released permanently.
-    /// </summary>
-    private static SessionDecision HandleWorkerReleaseRequest(SessionTurn turn, SessionInput.WorkerReleaseRequested request)
-    {
-        if (request.IsStopping && turn.Session.Placement.Lost) return SessionTurn.CreateNoOp("duplicate");
-        turn.EmitEvent(
-            new WorkerLost
-            {
-                WorkerId = request.Worker,
-                AssignmentId = request.Assignment,
-                Reason = request.IsStopping ? WorkerLost.StoppedReason : WorkerLost.ReleasedReason,
-                Fenced = !request.IsStopping,
-            }
-        );
         return turn.ToAcceptedDecision();
     }
 

@@ -23,8 +23,8 @@ internal static partial class SessionMachine
             new SessionDirective { Directive = SessionDirective.Reconcile, Reason = reason, RestoreId = restoreId, AfterStep = mustPause });
         if (turn.Session.Run is not null || !mustPause) return turn.ToAcceptedDecision();
 
-        VoidOpenApproval(turn);
-        var next = GetNextStepNumber(session);
+        turn.Approvals.VoidOpen();
+        var next = session.GetNextStepNumber();
         var wasAdvancing = session.State is not (SessionState.Paused or SessionState.Rollback);
         if (wasAdvancing && LostCommitRules.IsChange(turn, next)) MarkStepUnknown(turn, next);
         PauseAfterLostCommits(turn, session);
@@ -43,7 +43,7 @@ internal static partial class SessionMachine
         if (input is CommandReceived(GiveDirective or RollBackSession) && session is { State: SessionState.Paused, Placement.HasWorker: true })
         {
             // Under the same assignment, the worker would answer new commands with the results of lost ones.
-            HandleWorkerReleaseRequest(turn, new(session.Placement.Worker!.Value, session.Placement.Assignment!.Value, IsStopping: false));
+            turn.Placement.HandleReleaseRequest(new(session.Placement.Worker!.Value, session.Placement.Assignment!.Value, IsStopping: false));
         }
 
         var decision = RouteInput(turn, turn.Session, input);
@@ -73,8 +73,8 @@ internal static partial class SessionMachine
     /// </summary>
     private static SessionDecision? HandleFrameOfLostCommand(SessionTurn turn, FrameReceived report) => report.Frame switch
     {
-        StepStartedFrame f when !IsAttemptRunning(turn.Session, f.StepNumber, f.Attempt, f.IsRollback) => SessionTurn.CreateNoOp("duplicate"),
-        StepOutputFrame f when !IsAttemptRunning(turn.Session, f.StepNumber, f.Attempt, f.IsRollback) =>
+        StepStartedFrame f when !turn.Session.IsAttemptRunning(f.StepNumber, f.Attempt, f.IsRollback) => SessionTurn.CreateNoOp("duplicate"),
+        StepOutputFrame f when !turn.Session.IsAttemptRunning(f.StepNumber, f.Attempt, f.IsRollback) =>
             SessionTurn.CreateNoOp("duplicate", f.StreamSeq),
         StepResultFrame { IsRollback: false, Status: not StepOutcome.Unknown } f when turn.Session.State == SessionState.Paused =>
             RecordResultOfLostCommand(turn, report, f),

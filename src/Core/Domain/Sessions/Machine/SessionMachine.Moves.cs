@@ -14,7 +14,7 @@ internal static partial class SessionMachine
         var session = turn.Session;
         if (next > session.Steps.Length || WorkerMoveRules.FindMoveBeforeStep(session, session.Plan.Steps[next - 1]) is not { } move)
             return false;
-        QueueForMove(turn, move);
+        turn.Placement.QueueForMove(move);
         return true;
     }
 
@@ -24,7 +24,7 @@ internal static partial class SessionMachine
         var (move, refusal) = WorkerMoveRules.DecideAfterInspections(turn.Session, gate);
         if (move is not null)
         {
-            QueueForMove(turn, move);
+            turn.Placement.QueueForMove(move);
         }
         else if (refusal is not null)
         {
@@ -69,7 +69,7 @@ internal static partial class SessionMachine
             return false;
         RepeatOnNextWorker(turn, step.Number);
         if (turn.Session.PauseRequested is null)
-            QueueForMove(turn, move);
+            turn.Placement.QueueForMove(move);
         else
             AdvanceSession(turn);
         return true;
@@ -96,17 +96,4 @@ internal static partial class SessionMachine
             });
         }
     }
-
-    private static void QueueForMove(SessionTurn turn, WorkerMove move) => turn.EmitEvent(new SessionQueued
-    {
-        To = SessionState.Queued,
-        GiveUpAt = turn.Now + turn.Options.QueueTimeout,
-        Move = move,
-        Detail = move switch
-        {
-            { Candidates: [] } => $"continuing on a worker in network segment {move.Segment}",
-            { Expected: [_, ..], Candidates: [var known] } => $"continuing on worker {known}",
-            _ => $"worker {move.From} cannot reach {PauseMessages.FormatNameList([.. move.Unreached])}; trying another worker",
-        },
-    });
 }

@@ -19,13 +19,13 @@ internal static partial class SessionMachine
             && turn.Session.State is not (SessionState.Queued or SessionState.AssigningWorker or SessionState.WaitingForApproval)
         )
             return SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, "the run is not waiting for a worker or an approval");
-        if (IsFollowRunning(turn.Session))
+        if (FollowRules.IsFollowRunning(turn.Session))
             return CancelFollow(turn, cancel);
         if (cancel.OnlyBeforeChanges && RunControlRules.HasStartedChange(turn.Session))
             return SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, "the run has already started a change");
         if (TryCancelAfterCleanup(turn, cancel) || TryCancelAfterGrace(turn, cancel))
             return turn.ToAcceptedDecision();
-        VoidOpenApproval(turn);
+        turn.Approvals.VoidOpen();
         AbandonInspection(turn);
         if (turn.Session.Run is { } execution)
         {
@@ -65,7 +65,7 @@ internal static partial class SessionMachine
     {
         if (next > turn.Session.Steps.Length || WithdrawalRules.FindReason(turn.Session, turn.DecisionContext) is not { } reason)
             return false;
-        VoidOpenApproval(turn);
+        turn.Approvals.VoidOpen();
         StopAfterCleanup(turn, SessionState.Cancelled, SessionReason.CancelledByOperator, reason);
         return true;
     }
@@ -172,7 +172,7 @@ internal static partial class SessionMachine
             return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "the run only follows a log now; cancel it, and then undo it");
         if (command.StepNumber is { } number)
         {
-            var refusal = RefuseIfStepNotFound(session, number);
+            var refusal = SessionTurn.RefuseIfStepNotFound(session, number);
             if (refusal is not null) return refusal;
             var running = session.RunningStep == number && session.Plan.Steps[number - 1].Rollback is not null;
             if (!running && !RollbackStepSelector.CanRollBack(session, number))

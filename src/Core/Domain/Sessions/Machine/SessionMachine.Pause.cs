@@ -12,9 +12,9 @@ internal static partial class SessionMachine
     private static SessionDecision HandlePause(SessionTurn turn, PauseSession pause)
     {
         var session = turn.Session;
-        if (session.Run is null && !(pause.When == PauseAt.Host && WaveRules.IsInMiddleOfRound(session, GetNextStepNumber(session))))
+        if (session.Run is null && !(pause.When == PauseAt.Host && WaveRules.IsInMiddleOfRound(session, session.GetNextStepNumber())))
         {
-            VoidOpenApproval(turn);
+            turn.Approvals.VoidOpen();
             turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Detail = pause.Reason });
             return turn.ToAcceptedDecision();
         }

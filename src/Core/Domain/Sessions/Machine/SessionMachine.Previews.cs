@@ -10,8 +10,6 @@ internal static partial class SessionMachine
 {
     private const int MaxListAttempts = 3;
 
-    private static bool HasPreviews(Session session) => session.Plan.Steps.Any(step => step.Preview is not null || step.InspectsItself);
-
     /// <summary>
     /// Previews a step again and asks for a new approval if its preview differs and was made by another release, which may describe the same
     /// change differently. The new preview is from the current release, so a second difference fails the step. A changed list of

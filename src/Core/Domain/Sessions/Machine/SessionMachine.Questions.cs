@@ -20,7 +20,7 @@ internal static partial class SessionMachine
         if (session.Rollback is { Remaining: [var rollbackStep, ..] }
             && session.Plan.Steps[rollbackStep - 1] is { Rollback.Question: { } rollbackQuestion } step)
             return new(step, rollbackQuestion, IsRollback: true);
-        return session.Reason is null && GetNextStepNumber(session) is var next && next <= session.Steps.Length
+        return session.Reason is null && session.GetNextStepNumber() is var next && next <= session.Steps.Length
             && session.Plan.Steps[next - 1] is { Question: { } question, Omitted: null } manualStep
                 ? new(manualStep, question, IsRollback: false)
                 : null;
@@ -38,7 +38,7 @@ internal static partial class SessionMachine
     private static SessionDecision HandleAnswer(SessionTurn turn, AnswerStep command)
     {
         var session = turn.Session;
-        var notFound = RefuseIfStepNotFound(session, command.StepNumber);
+        var notFound = SessionTurn.RefuseIfStepNotFound(session, command.StepNumber);
         if (notFound is not null) return notFound;
         if (FindOpenQuestion(session) is not { } open || open.Step.Number != command.StepNumber)
             return RefuseStaleAnswer(session, command);
@@ -153,10 +153,12 @@ internal static partial class SessionMachine
     /// </summary>
     private static void AdvanceOrQueueForWorker(SessionTurn turn)
     {
-        var next = GetNextStepNumber(turn.Session);
+        var next = turn.Session.GetNextStepNumber();
         var needsWorker = next <= turn.Session.Steps.Length && turn.Session.Plan.Steps[next - 1].Ask is null;
-        if (turn.Session.Placement.Kind == PlacementKind.None && needsWorker && turn.Session.Plan.RequestedGrant is null) QueueForWorker(turn);
-        else AdvanceSession(turn, ignoreRetryDelay: true);
+        if (turn.Session.Placement.Kind == PlacementKind.None && needsWorker && turn.Session.Plan.RequestedGrant is null)
+            turn.Placement.QueueForWorker();
+        else
+            AdvanceSession(turn, ignoreRetryDelay: true);
     }
 }
 

@@ -14,8 +14,8 @@ internal static partial class SessionMachine
         SessionTurn turn, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause, string? acceptedConflictId = null,
         bool passesBarrier = false, ImmutableArray<KeptChanges>? kept = null)
     {
-        VoidOpenApproval(turn);
-        if (TryPauseWithoutLocks(turn, cause)) return;
+        turn.Approvals.VoidOpen();
+        if (turn.Takeovers.TryPauseWithoutLocks(cause)) return;
         if (!passesBarrier && RollbackBarrier.Find(turn.Session, steps) is { } barrier)
         {
             steps = barrier.Allowed;
@@ -55,7 +55,7 @@ internal static partial class SessionMachine
             Kept = progress.Kept.IsEmpty ? default : progress.Kept,
         });
         if (question is not null) PauseForManualRollback(turn, number, question);
-        else if (!ready) QueueForWorker(turn);
+        else if (!ready) turn.Placement.QueueForWorker();
         else if (!allowed) DenyRollback(turn, number);
     }
 
@@ -218,15 +218,4 @@ internal static partial class SessionMachine
         session.Plan.Steps[frame.StepNumber - 1].Rollback is { Automatic: true } && frame.Detail is { } reason
             ? $": {reason}. For details, run 'cavra run logs {session.Id} --step {frame.StepNumber}'"
             : "";
-
-    /// <summary>Pauses for an operator when no worker is available for the rollback.</summary>
-    private static void PauseRollbackWithoutWorker(SessionTurn turn, string detail) =>
-        turn.EmitEvent(
-            new SessionPaused
-            {
-                To = SessionState.Paused,
-                Reason = SessionReason.RollbackFailed,
-                Detail = "no worker is available for the rollback: " + detail,
-            }
-        );
 }

@@ -18,7 +18,7 @@ internal static partial class SessionMachine
         var gate = turn.Session.Plan.Gates[0];
         if (turn.Session.Approvals is not [.., { State: ApprovalState.Approved } approval])
         {
-            RequestApproval(turn, 0, gate.StepNumbers, gate.Quorum, gate.Rules, null);
+            turn.Approvals.Request(0, gate.StepNumbers, gate.Quorum, gate.Rules, null);
             return;
         }
 
@@ -38,12 +38,16 @@ internal static partial class SessionMachine
         }
 
         if (problem is not null)
-            return TryPassGate(turn, (gate.At, planned with { Rules = [StandingGrantRules.Explain(turn.Session, problem), .. planned.Rules] }));
+        {
+            var reason = StandingGrantRules.Explain(turn.Session, problem);
+            return turn.Approvals.TryPassGate((gate.At, planned with { Rules = [reason, .. planned.Rules] }));
+        }
+
         var grant = StandingGrantRules.FindGrant(turn.Session, turn.DecisionContext)! with { Uses = null, RemindedAt = null, Version = 0 };
         var rule = GrantRules.CreateRule(grant);
         if (turn.Session.Plan.GrantMatch!.DeferredHosts is { IsDefault: false } deferred)
             rule = rule with { Reason = $"{rule.Reason} Another run asks for {GrantedHosts.FormatNames(deferred)}." };
-        return TryPassGate(turn, (gate.At, planned with { Automatic = true, Rules = [rule] }), grant);
+        return turn.Approvals.TryPassGate((gate.At, planned with { Automatic = true, Rules = [rule] }), grant);
     }
 
     /// <summary>The outputs of a loop's own steps are known only when an item is about to use them.</summary>
@@ -68,7 +72,7 @@ internal static partial class SessionMachine
         var remaining = granted.StepNumbers.RemoveAll(number => number < next || !session.Steps[number - 1].IsAhead);
         var reason = StandingGrantRules.Explain(session, problem);
         var rules = session.Plan.Gates[granted.Gate].Rules.Insert(0, reason);
-        RequestApproval(turn, ApprovalGateEvaluator.StepCheckGateIndex, remaining, granted.Quorum, rules, null);
+        turn.Approvals.Request(ApprovalGateEvaluator.StepCheckGateIndex, remaining, granted.Quorum, rules, null);
         return true;
     }
 }

@@ -10,7 +10,7 @@ internal static partial class SessionMachine
 {
     /// <summary>Returns whether the session has a ready worker, is running no command, and has a next step that is due.</summary>
     public static bool IsBetweenCommands(Session session, DateTimeOffset now) =>
-        session is { State: SessionState.Executing, Run: null, Placement.Ready: true } && GetNextStepNumber(session) is var next
+        session is { State: SessionState.Executing, Run: null, Placement.Ready: true } && session.GetNextStepNumber() is var next
         && next <= session.Steps.Length && !session.Steps[next - 1].AwaitsOpinion && !(session.Steps[next - 1].RetryAt > now);
 
     /// <summary>
@@ -18,7 +18,7 @@ internal static partial class SessionMachine
     /// restart.
     /// </summary>
     public static bool NeedsChangeLookup(Session session, DecisionContext context) =>
-        CheckStep(session, GetNextStepNumber(session), context with { ChangeLookup = null }) is StepCheckResult.NeedsLookup;
+        CheckStep(session, session.GetNextStepNumber(), context with { ChangeLookup = null }) is StepCheckResult.NeedsLookup;
 
     /// <summary>Returns null if there is no such step, or no policy to check it against.</summary>
     private static StepCheckResult? CheckStep(Session session, int number, DecisionContext context) =>
@@ -40,7 +40,7 @@ internal static partial class SessionMachine
                 WaitForChangeLookup(turn, number);
                 return false;
             case StepCheckResult.NeedsApproval approval:
-                RequestApproval(turn, ApprovalGateEvaluator.StepCheckGateIndex, approval.Steps, approval.Quorum, approval.Rules, null);
+                turn.Approvals.Request(ApprovalGateEvaluator.StepCheckGateIndex, approval.Steps, approval.Quorum, approval.Rules, null);
                 return false;
             default:
                 return true;

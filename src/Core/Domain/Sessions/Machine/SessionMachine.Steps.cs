@@ -19,7 +19,7 @@ internal static partial class SessionMachine
         while (true)
         {
             var session = turn.Session;
-            var next = GetNextStepNumber(session);
+            var next = session.GetNextStepNumber();
             if (TryWithdraw(turn, next) || TryHaltBeforeStep(turn, session, next)) return;
             if (PrepareNextStep(turn, next) is not StepReadiness.Ready and var readiness)
             {
@@ -69,7 +69,7 @@ internal static partial class SessionMachine
         // The worker was released while approval was pending. Acquire another one before opening the next gate.
         if (turn.Session.Placement.Kind == PlacementKind.None && next <= turn.Session.Steps.Length)
         {
-            QueueForWorker(turn);
+            turn.Placement.QueueForWorker();
             return false;
         }
 
@@ -82,11 +82,11 @@ internal static partial class SessionMachine
         if (FillKnownValues(turn, gate.Gate.StepNumbers, next)) return true;
         gate.Gate = ApprovalGateEvaluator.RemoveIncompleteSteps(turn.Session, gate.Gate, next);
         if (grant is not null && GrantRules.HasPassedSearches(turn.Session, next))
-            return TryPassGate(turn, (gate.At, GrantRules.CreateGate(turn.Session.Plan.Steps[next - 1], grant)), grant);
-        if (onCallGate is not null && GrantRules.HasPassedSearches(turn.Session, next)) return TryPassGate(turn, (gate.At, onCallGate));
+            return turn.Approvals.TryPassGate((gate.At, GrantRules.CreateGate(turn.Session.Plan.Steps[next - 1], grant)), grant);
+        if (onCallGate is not null && GrantRules.HasPassedSearches(turn.Session, next)) return turn.Approvals.TryPassGate((gate.At, onCallGate));
         if (!gate.Gate.Automatic && turn.Session.Plan.GrantMatch is not null) return TryPassGateUnderGrant(turn, gate, check);
-        return TryPassGate(
-            turn, check is StepCheckResult.NeedsApproval approval && !gate.Gate.Automatic ? (gate.At, approval.MergeInto(gate.Gate)) : gate);
+        return turn.Approvals.TryPassGate(
+            check is StepCheckResult.NeedsApproval approval && !gate.Gate.Automatic ? (gate.At, approval.MergeInto(gate.Gate)) : gate);
     }
 
     /// <summary>Handles a request for a grant, an empty undo, a deferred failure or a pause. Returns true to halt.</summary>
@@ -142,16 +142,16 @@ internal static partial class SessionMachine
 
         if (!session.Placement.Ready)
         {
-            if (session.Placement.Kind is PlacementKind.None or PlacementKind.Held) QueueForWorker(turn);
+            if (session.Placement.Kind is PlacementKind.None or PlacementKind.Held) turn.Placement.QueueForWorker();
             return;
         }
 
         if (!ignoreRetryDelay && session.Steps[next - 1].RetryAt > turn.Now) return;
-        if (!TryPassStepCheck(turn, next, check) || !TryPassTargetChecks(turn, next)) return;
+        if (!TryPassStepCheck(turn, next, check) || !turn.Locks.TryPassChecks(next)) return;
         if (TryAskAfterLostGrant(turn, next) || TryAskAfterLostWindowGrant(turn, next)) return;
         if (GrantRules.HasLostGrant(session, next, turn.DecisionContext))
         {
-            RequestApproval(turn, ApprovalGateEvaluator.StepCheckGateIndex, [next], session.Plan.Steps[next - 1].Quorum, [GrantRules.Ended], null);
+            turn.Approvals.Request(ApprovalGateEvaluator.StepCheckGateIndex, [next], session.Plan.Steps[next - 1].Quorum, [GrantRules.Ended], null);
             return;
         }
 
@@ -172,22 +172,6 @@ internal static partial class SessionMachine
             parts.Add($"{session.Labels.Mention(rolledBack)} {(rolledBack.Length == 1 ? "was" : "were")} rolled back and not rerun");
         if (parts.Count == 0) return null;
         return $"{string.Join(", ", parts)}; the run continued without {(failed.Length + rolledBack.Length == 1 ? "it" : "them")}";
-    }
-
-    /// <summary>Returns the first pending step at or after the cursor, or the last step number plus one if none remains.</summary>
-    private static int GetNextStepNumber(Session session)
-    {
-        if (session.Cleanup is { } cleanup)
-            return cleanup.Started.StepNumbers.FirstOrDefault(number => session.Steps[number - 1].IsAhead, session.Steps.Length + 1);
-        for (var number = LoopSchedule.FindLoop(session, session.Cursor)?.First ?? session.Cursor; number <= session.Steps.Length; number++)
-        {
-            if (!session.Steps[number - 1].IsAhead)
-                continue;
-            var isLoop = LoopSchedule.FindLoop(session, number) is { IsNested: true };
-            return (isLoop ? new LoopSchedule(session, session.Plan.Steps[number - 1]).FindTurn()?.Step.Number : null) ?? number;
-        }
-
-        return session.Steps.Length + 1;
     }
 
     /// <summary>Emits the event that records the step's command. The grain sends the command after the event is committed.</summary>

@@ -1,4 +1,3 @@
-using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -17,7 +16,7 @@ internal static partial class SessionMachine
     {
         if (session.Ended) return null;
         var placement = session.Placement;
-        if (IsIdleOnOutdatedWorker(session)) return new(session.LastAt, IsWorkerDeadline: false);
+        if (PlacementTracker.IsIdleOnOutdatedWorker(session)) return new(session.LastAt, IsWorkerDeadline: false);
         if (session.Run is { } execution)
             return new(execution.Stop?.StopBy ?? execution.ResultBy, IsWorkerDeadline: true);
         return session.State switch
@@ -39,39 +38,8 @@ internal static partial class SessionMachine
 
     private static DateTimeOffset? GetNextRetryTime(Session session)
     {
-        var next = GetNextStepNumber(session);
+        var next = session.GetNextStepNumber();
         return next <= session.Steps.Length ? session.Steps[next - 1].RetryAt : null;
-    }
-
-    private static SessionDecision CheckQueueTimeout(SessionTurn turn)
-    {
-        if (turn.Session.Placement.Deadline > turn.Now) return SessionTurn.CreateNoOp("not_due");
-        if (turn.Session.TargetsWaitSince is not null && turn.Session.State == SessionState.Queued)
-            turn.EmitEvent(
-                new SessionPaused
-                {
-                    To = SessionState.Paused,
-                    Reason = SessionReason.TimedOut,
-                    Detail = $"timed out waiting for {string.Join(", ", SessionTargetRules.GetAllLocks(turn.Session))}",
-                }
-            );
-        else
-            AbandonWorkerSearch(turn, SessionReason.FailedAssignment, "no worker became available before the queue timeout");
-        return turn.ToAcceptedDecision();
-    }
-
-    private static SessionDecision CheckAssignmentTimeout(SessionTurn turn, DateTimeOffset? ackedAt)
-    {
-        if (ackedAt is { } acked)
-        {
-            return acked + turn.Options.PreflightTimeout > turn.Now
-                ? SessionTurn.CreateNoOp("not_due")
-                : FailAssignment(turn, AssignmentFailure.AssignmentError, "timed out waiting for the pre-flight checks", null);
-        }
-
-        return turn.Session.Placement.Deadline > turn.Now
-            ? SessionTurn.CreateNoOp("not_due")
-            : FailAssignment(turn, AssignmentFailure.NoAck, "timed out waiting for the worker to acknowledge the assignment", null);
     }
 
     private static SessionDecision CheckStepDeadlines(SessionTurn turn)
@@ -91,7 +59,7 @@ internal static partial class SessionMachine
             return turn.ToAcceptedDecision();
         }
 
-        if (session.TargetsWaitSince is not null) return CheckTargetWaitTimeout(turn);
+        if (session.TargetsWaitSince is not null) return turn.Locks.CheckWaitTimeout();
         if (GetNextRetryTime(session) > turn.Now) return SessionTurn.CreateNoOp("not_due");
         AdvanceSession(turn);
         return turn.ToAcceptedDecision();
@@ -102,8 +70,8 @@ internal static partial class SessionMachine
         if (turn.Session.Run is not null) return CheckStepDeadlines(turn);
         return turn.Session.Placement.Kind switch
         {
-            PlacementKind.Seeking => CheckQueueTimeout(turn),
-            PlacementKind.Offered => CheckAssignmentTimeout(turn, ackedAt),
+            PlacementKind.Seeking => turn.Placement.CheckQueueTimeout(),
+            PlacementKind.Offered => turn.Placement.CheckAssignmentTimeout(ackedAt),
             _ => SessionTurn.CreateNoOp("not_due"),
         };
     }

@@ -78,7 +78,7 @@ internal static partial class SessionMachine
         var session = turn.Session;
         if (WindowRules.FindLostGrant(session, next, turn.DecisionContext) is not var (request, reason)) return false;
         var remaining = request.StepNumbers.RemoveAll(number => number < next || !session.Steps[number - 1].IsAhead);
-        RequestApproval(turn, ApprovalGateEvaluator.StepCheckGateIndex, remaining, request.Quorum, request.Rules.Insert(0, reason), null);
+        turn.Approvals.Request(ApprovalGateEvaluator.StepCheckGateIndex, remaining, request.Quorum, request.Rules.Insert(0, reason), null);
         return true;
     }
 
@@ -98,7 +98,7 @@ internal static partial class SessionMachine
             _ => "no server or worker was available",
         };
         var effect = turn.Session.IsReconciling ? "The database lost commits, so it may still have run" : "Nothing was changed";
-        VoidOpenApproval(turn);
+        turn.Approvals.VoidOpen();
         turn.EmitEvent(new SessionFailed
         {
             To = SessionState.Failed,

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Domain.BreakGlass;
 using Cavra.Actors.Domain.Sessions.Events;
@@ -40,7 +41,7 @@ internal static partial class SessionMachine
         CommandReceived(var command) when LockTakeoverRules.MustReacquire(session, command) => ReacquireAndRouteCommand(turn, input),
         CommandReceived => RouteCommand(turn, session, input),
         TimePassed when WindowRules.IsMissed(session, turn.DecisionContext) => FailForMissedWindow(turn),
-        TimePassed when IsIdleOnOutdatedWorker(session) => LeaveOutdatedWorker(turn),
+        TimePassed when PlacementTracker.IsIdleOnOutdatedWorker(session) => turn.Placement.LeaveOutdatedWorker(),
         FrameReceived => RouteFrame(turn, session, input),
         _ => RouteNotification(turn, session, input),
     };
@@ -50,7 +51,7 @@ internal static partial class SessionMachine
         (_, CommandReceived(CreateSession)) => SessionTurn.CreateRefusal(ApiError.AlreadyExists, $"run {session.Id} already exists"),
 
         // A terminal state never changes (invariant I4).
-        (Completed or Failed or Cancelled, CommandReceived(DecideStep vote)) => RefuseUnmatchedVote(session, vote),
+        (Completed or Failed or Cancelled, CommandReceived(DecideStep vote)) => ApprovalTracker.RefuseUnmatchedVote(session, vote),
         (Completed or Failed or Cancelled, CommandReceived(GiveDirective)) =>
             SessionTurn.CreateRefusal(ApiError.NotPaused, $"the run is not paused (state: {session.State.ToWireName()})"),
         (Completed or Failed or Cancelled, CommandReceived) =>
@@ -79,12 +80,12 @@ internal static partial class SessionMachine
         (SessionState.Rollback, CommandReceived(RollBackSession)) =>
             SessionTurn.CreateRefusal(ApiError.RollbackRunning, "a rollback is already in progress"),
 
-        (_, CommandReceived(TakeOverLocks takeover)) => HandleTakeover(turn, takeover),
-        (_, CommandReceived(YieldLocks request)) => HandleYield(turn, request),
+        (_, CommandReceived(TakeOverLocks takeover)) => turn.Takeovers.HandleTakeover(takeover),
+        (_, CommandReceived(YieldLocks request)) => turn.Takeovers.HandleYield(request),
 
-        (WaitingForApproval, CommandReceived(DecideStep vote)) => RouteVoteToApproval(session, vote),
+        (WaitingForApproval, CommandReceived(DecideStep vote)) => ApprovalTracker.RouteVoteToApproval(session, vote),
         (Queued or AssigningWorker or Executing or Paused or SessionState.Rollback, CommandReceived(DecideStep vote)) =>
-            RefuseUnmatchedVote(session, vote),
+            ApprovalTracker.RefuseUnmatchedVote(session, vote),
 
         _ => throw CreateUnsupportedInputException(session, input),
     };
@@ -93,11 +94,11 @@ internal static partial class SessionMachine
     {
         // The server reports leases after its ledger has verified ownership. A revocation is recorded even if it arrives late.
         (Completed or Failed or Cancelled, FrameReceived(_, LeaseFrame)) => SessionTurn.CreateNoOp("already_ended"),
-        (_, FrameReceived(var worker, LeaseFrame lease)) => HandleLeaseFrame(turn, worker, lease),
+        (_, FrameReceived(var worker, LeaseFrame lease)) => turn.Credentials.HandleLease(worker, lease),
 
         // Accept frames only from the current assignment (invariant I6).
         (_, FrameReceived report) when !session.IsCurrentAssignment(report.Worker, report.Frame.AssignmentId) => HandleStaleFrame(turn, report),
-        (_, FrameReceived(_, CertificateFrame certificate)) => HandleCertificateFrame(turn, certificate),
+        (_, FrameReceived(_, CertificateFrame certificate)) => turn.Credentials.HandleCertificate(certificate),
 
         (AssigningWorker or SessionState.Rollback, FrameReceived(_, AssignmentAckFrame ack)) when session.Placement.Kind == PlacementKind.Offered =>
             HandleAssignmentAck(turn, ack),
@@ -106,11 +107,11 @@ internal static partial class SessionMachine
         (_, FrameReceived(_, AssignmentAckFrame or PreflightFrame)) => SessionTurn.CreateNoOp("duplicate"),
 
         (Executing or SessionState.Rollback, FrameReceived(_, StepStartedFrame f))
-            when IsAttemptRunning(session, f.StepNumber, f.Attempt, f.IsRollback) => HandleStepStarted(turn),
+            when session.IsAttemptRunning(f.StepNumber, f.Attempt, f.IsRollback) => turn.Output.HandleStepStarted(),
         (Executing or SessionState.Rollback, FrameReceived(_, StepOutputFrame f))
-            when IsAttemptRunning(session, f.StepNumber, f.Attempt, f.IsRollback) => HandleStepOutput(turn, f),
+            when session.IsAttemptRunning(f.StepNumber, f.Attempt, f.IsRollback) => turn.Output.HandleChunk(f),
         (Executing or SessionState.Rollback, FrameReceived(_, StepResultFrame f))
-            when IsAttemptRunning(session, f.StepNumber, f.Attempt, f.IsRollback) => HandleResultFrame(turn, f),
+            when session.IsAttemptRunning(f.StepNumber, f.Attempt, f.IsRollback) => HandleResultFrame(turn, f),
         (_, FrameReceived report) => HandleStaleFrame(turn, report),
 
         _ => throw CreateUnsupportedInputException(session, input),
@@ -125,7 +126,8 @@ internal static partial class SessionMachine
         (Completed or Failed or Cancelled, WorkerDisconnected or WorkerReconnected or WorkerReleaseRequested) =>
             SessionTurn.CreateNoOp("already_ended"),
 
-        (Queued or SessionState.Rollback, WorkerOffered offer) when session.Placement.Kind == PlacementKind.Seeking => HandleWorkerOffer(turn, offer),
+        (Queued or SessionState.Rollback, WorkerOffered offer) when session.Placement.Kind == PlacementKind.Seeking =>
+            turn.Placement.HandleOffer(offer),
         (_, WorkerOffered) => SessionTurn.CreateNoOp("not_seeking"),
 
         (WaitingForApproval, ApprovalUpdated update) => HandleApprovalUpdate(turn, update.Snapshot),
@@ -143,13 +145,13 @@ internal static partial class SessionMachine
         (AssigningWorker or WaitingForApproval or Executing or Paused or SessionState.Rollback, WorkerDisconnected gone) =>
             HandleWorkerDisconnected(turn, gone),
         (AssigningWorker or WaitingForApproval or Executing or Paused or SessionState.Rollback, WorkerReconnected back) =>
-            HandleWorkerReconnected(turn, back),
+            turn.Placement.HandleReconnect(back),
         (WaitingForApproval or Paused, WorkerReleaseRequested request) when session.IsCurrentAssignment(request.Worker, request.Assignment) =>
-            HandleWorkerReleaseRequest(turn, request),
+            turn.Placement.HandleReleaseRequest(request),
         (_, WorkerReleaseRequested) => SessionTurn.CreateNoOp("not_waiting"),
 
-        (Queued, TimePassed) => CheckQueueTimeout(turn),
-        (AssigningWorker, TimePassed passed) => CheckAssignmentTimeout(turn, passed.AckedAt),
+        (Queued, TimePassed) => turn.Placement.CheckQueueTimeout(),
+        (AssigningWorker, TimePassed passed) => turn.Placement.CheckAssignmentTimeout(passed.AckedAt),
         (Executing, TimePassed) => CheckStepDeadlines(turn),
         (SessionState.Rollback, TimePassed passed) => CheckRollbackDeadlines(turn, passed.AckedAt),
         (Paused, TimePassed) => CheckQuestionTimeout(turn),
@@ -203,5 +205,40 @@ internal static partial class SessionMachine
         var turn = new SessionTurn(SessionFold.CreateInitialState(decisionContext.Session, create.Actor.Tenant, plan, created), decisionContext);
         AdvanceOrQueueForWorker(turn);
         return new SessionDecision.Accepted(turn.Session, [created, .. turn.Events]);
+    }
+
+    private static SessionDecision HandleTargetLocksChecked(SessionTurn turn)
+    {
+        if (turn.Session.TargetsWaitSince is null || !turn.Session.Placement.Ready) return SessionTurn.CreateNoOp("not_waiting");
+        if (turn.DecisionContext.Targets is not { Taken: true }) return SessionTurn.CreateNoOp("targets_held");
+        AdvanceSession(turn, ignoreRetryDelay: true);
+        return turn.ToAcceptedDecision();
+    }
+
+    /// <summary>
+    /// Accepts an otherwise valid command only if the yielded locks are back. It does not wait for them, because the operator must be able to
+    /// see the other run's result first.
+    /// </summary>
+    private static SessionDecision ReacquireAndRouteCommand(SessionTurn turn, SessionInput input)
+    {
+        var targets = PauseMessages.FormatNameList([.. turn.Session.YieldedTargets]);
+        turn.EmitEvent(new SessionDirective { Directive = SessionDirective.Reacquire, Reason = $"locked {targets} again" });
+        var decision = RouteCommand(turn, turn.Session, input);
+        if (decision is not SessionDecision.Accepted)
+            return decision;
+        return turn.DecisionContext.Reacquisition switch
+        {
+            { Taken: true } => decision,
+            { Locks: [var held, ..] } => SessionTurn.CreateRefusal(
+                ApiError.TargetLocked, $"{held.Target} is locked by run {held.HeldBySession}. Try again when that run has ended"),
+            _ => SessionTurn.CreateRefusal(ApiError.Unavailable, $"could not lock {targets}; try again"),
+        };
+    }
+
+    private static SessionDecision HandleApprovalUpdate(SessionTurn turn, Approval approval)
+    {
+        if (approval.Id != turn.Session.OpenApproval!.Id) return SessionTurn.CreateNoOp("other_approval");
+        if (turn.Approvals.RecordUpdate(approval)) AdvanceSession(turn);
+        return turn.ToAcceptedDecision();
     }
 }

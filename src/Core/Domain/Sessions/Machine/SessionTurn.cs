@@ -15,6 +15,14 @@ internal sealed class SessionTurn(Session session, DecisionContext decisionConte
     public DateTimeOffset Now => DecisionContext.Now;
     public SessionOptions Options => DecisionContext.Options;
 
+    // Each of these keeps one part of the session's state. None of them advances the run, which only SessionMachine does.
+    public ApprovalTracker Approvals => field ??= new(this);
+    public PlacementTracker Placement => field ??= new(this);
+    public TargetLockTracker Locks => field ??= new(this);
+    public TakeoverTracker Takeovers => field ??= new(this);
+    public OutputRecorder Output => field ??= new(this);
+    public CredentialTracker Credentials => field ??= new(this);
+
     /// <summary>The cost limit shared by all conditions evaluated in this turn.</summary>
     public EvaluationBudget Budget => field ??= new();
 
@@ -56,4 +64,9 @@ internal sealed class SessionTurn(Session session, DecisionContext decisionConte
 
     public static SessionDecision CreateRefusal(ApiError code, string detail, long ackedStreamSeq = 0) =>
         new SessionDecision.Refused(Refusal.Create(code, detail)) { AckedStreamSeq = ackedStreamSeq };
+
+    public static SessionDecision? RefuseIfStepNotFound(Session session, int step) =>
+        step >= 1 && step <= session.Steps.Length
+            ? null
+            : CreateRefusal(ApiError.NoSuchStep, $"step not found: the run has steps 1 to {session.Steps.Length}");
 }

@@ -9,15 +9,16 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-internal static partial class SessionMachine
+/// <summary>Keeps a run's <see cref="Session.Approvals"/>: requests, votes, decisions and replacements. At most one is open.</summary>
+internal sealed class ApprovalTracker(SessionTurn turn)
 {
     /// <summary>Opens an approval gate. Returns true if policy approved it automatically, so the session can continue in this turn.</summary>
-    private static bool TryPassGate(SessionTurn turn, (int At, PlannedGate Planned) gate, Grant? grant = null)
+    public bool TryPassGate((int At, PlannedGate Planned) gate, Grant? grant = null)
     {
         var (session, planned) = (turn.Session, gate.Planned);
         if (!planned.Automatic)
         {
-            RequestApproval(turn, gate.At, planned.StepNumbers, planned.Quorum, planned.Rules, null);
+            Request(gate.At, planned.StepNumbers, planned.Quorum, planned.Rules, null);
             return false;
         }
 
@@ -43,8 +44,8 @@ internal static partial class SessionMachine
         return true;
     }
 
-    private static void RequestApproval(
-        SessionTurn turn, int gate, ImmutableArray<int> steps, string quorum, ImmutableArray<RuleHit> rules, Approval? breached,
+    public void Request(
+        int gate, ImmutableArray<int> steps, string quorum, ImmutableArray<RuleHit> rules, Approval? breached,
         string? previousWorker = null)
     {
         var session = turn.Session;
@@ -82,17 +83,16 @@ internal static partial class SessionMachine
 
     /// <summary>
     /// Emits events for the approval's changes that the session has not recorded yet: the notification, new votes in order, and the
-    /// decision.
+    /// decision. Returns true if it was approved, so the session can continue.
     /// </summary>
-    private static SessionDecision HandleApprovalUpdate(SessionTurn turn, Approval approval)
+    public bool RecordUpdate(Approval approval)
     {
         var open = turn.Session.OpenApproval!;
-        if (approval.Id != open.Id) return SessionTurn.CreateNoOp("other_approval");
         if (approval.Request.Digest != open.Request.Digest)
         {
             // The task belongs to a request that a failover lost, so this request needs another ID.
-            EscalateApproval(turn, open, "voided");
-            return turn.ToAcceptedDecision();
+            Escalate(open, "voided");
+            return false;
         }
 
         if (open.State == ApprovalState.Pending && approval.State != ApprovalState.Pending && approval.Reason != "voided")
@@ -112,7 +112,6 @@ internal static partial class SessionMachine
         {
             case ApprovalState.Approved:
                 turn.EmitEvent(CreateApprovalResolvedEvent(open, approval, SessionState.Executing), approval.DecidedBy);
-                AdvanceSession(turn);
                 break;
             case ApprovalState.Rejected when turn.Session.Plan.RequestedGrant is not null:
                 turn.EmitEvent(CreateApprovalResolvedEvent(open, approval, null), approval.DecidedBy);
@@ -124,19 +123,19 @@ internal static partial class SessionMachine
                 turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = SessionReason.Rejected, Detail = detail });
                 break;
             case ApprovalState.Expired:
-                EscalateApproval(turn, open, approval.Reason ?? "sla");
+                Escalate(open, approval.Reason ?? "sla");
                 break;
         }
 
-        return turn.ToAcceptedDecision();
+        return approval.State == ApprovalState.Approved;
     }
 
     /// <summary>Expires an approval and requests a replacement. The session keeps waiting.</summary>
-    private static void EscalateApproval(SessionTurn turn, Approval open, string reason)
+    private void Escalate(Approval open, string reason)
     {
         var request = open.Request;
         turn.EmitEvent(CreateApprovalExpiredEvent(open, reason, GetNextApprovalId(turn.Session)));
-        RequestApproval(turn, request.Gate, request.StepNumbers, request.Quorum, request.Rules, open);
+        Request(request.Gate, request.StepNumbers, request.Quorum, request.Rules, open);
     }
 
     /// <summary>
@@ -152,7 +151,7 @@ internal static partial class SessionMachine
     }
 
     /// <summary>Closes the open approval, if any, without a decision.</summary>
-    private static void VoidOpenApproval(SessionTurn turn)
+    public void VoidOpen()
     {
         if (turn.Session.OpenApproval is { } open) turn.EmitEvent(CreateApprovalExpiredEvent(open, "voided", null));
     }
@@ -197,10 +196,10 @@ internal static partial class SessionMachine
         BreakGlass = approval.Votes.IsEmpty ? null : approval.Votes[^1].BreakGlass,
     };
 
-    private static SessionDecision RouteVoteToApproval(Session session, DecideStep vote)
+    public static SessionDecision RouteVoteToApproval(Session session, DecideStep vote)
     {
         vote = vote with { StepNumber = VotedStepResolver.Resolve(session, vote.StepNumber) };
-        var refusal = RefuseIfStepNotFound(session, vote.StepNumber);
+        var refusal = SessionTurn.RefuseIfStepNotFound(session, vote.StepNumber);
         if (refusal is not null) return refusal;
         var open = session.OpenApproval!;
         if (vote is { Approved: true, Basis: not (VoteBasis.SelfApproved or VoteBasis.TeamOfTwo) }
@@ -214,10 +213,10 @@ internal static partial class SessionMachine
     /// <summary>
     /// Refuses a vote that matches no open approval, because the approval was already decided, has expired or was never requested.
     /// </summary>
-    private static SessionDecision RefuseUnmatchedVote(Session session, DecideStep vote)
+    public static SessionDecision RefuseUnmatchedVote(Session session, DecideStep vote)
     {
         vote = vote with { StepNumber = VotedStepResolver.Resolve(session, vote.StepNumber) };
-        var refusal = RefuseIfStepNotFound(session, vote.StepNumber);
+        var refusal = SessionTurn.RefuseIfStepNotFound(session, vote.StepNumber);
         if (refusal is not null) return refusal;
         var approval = session.Approvals.LastOrDefault(a => vote.ApprovalId is { } id ? a.Id == id : a.Request.StepNumbers.Contains(vote.StepNumber));
         return approval switch
@@ -237,9 +236,4 @@ internal static partial class SessionMachine
         session.Approvals.FirstOrDefault(a => a.Request.EscalatedFrom == expired) is { } next
             ? refusal.WithExtra("successor", next.Id.Value)
             : refusal;
-
-    private static SessionDecision? RefuseIfStepNotFound(Session session, int step) =>
-        step >= 1 && step <= session.Steps.Length
-            ? null
-            : SessionTurn.CreateRefusal(ApiError.NoSuchStep, $"step not found: the run has steps 1 to {session.Steps.Length}");
 }

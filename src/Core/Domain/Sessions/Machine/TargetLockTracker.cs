@@ -5,20 +5,21 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-internal static partial class SessionMachine
+/// <summary>Keeps a run's wait for its target locks, and checks each step's action budget once the run holds them.</summary>
+internal sealed class TargetLockTracker(SessionTurn turn)
 {
     /// <summary>
     /// Returns true if the session holds all target locks of its plan and the step is within its action budget or approved to exceed it.
     /// Otherwise the session waits for the locks or requests approval.
     /// </summary>
-    private static bool TryPassTargetChecks(SessionTurn turn, int number)
+    public bool TryPassChecks(int number)
     {
         var session = turn.Session;
         var step = session.Plan.Steps[number - 1];
         if (step.Locks.IsDefaultOrEmpty || (session.HoldsTargets && step.ActionBudget is null)) return true;
         if (turn.DecisionContext.Targets is not { Taken: true } targets)
         {
-            WaitForTargets(turn, number);
+            WaitForTargets(number);
             return false;
         }
 
@@ -26,12 +27,12 @@ internal static partial class SessionMachine
         if (ActionBudgetEvaluator.FindExhaustedBudget(step, targets.Actions, turn.Now) is not { } rule
             || session.IsStepApproved(number, attempt, ApprovalGateEvaluator.BudgetGateIndex))
             return true;
-        TryPassGate(turn, (ApprovalGateEvaluator.BudgetGateIndex, ApprovalGateEvaluator.CreateSingleStepGate(step, [rule])));
+        turn.Approvals.TryPassGate((ApprovalGateEvaluator.BudgetGateIndex, ApprovalGateEvaluator.CreateSingleStepGate(step, [rule])));
         return false;
     }
 
     /// <summary>Records when the command started waiting for target locks and which sessions hold them. The command is not sent yet.</summary>
-    private static void WaitForTargets(SessionTurn turn, int number)
+    private void WaitForTargets(int number)
     {
         var session = turn.Session;
         if (session.TargetsWaitSince is not null && session.State == SessionState.Executing) return;
@@ -56,19 +57,11 @@ internal static partial class SessionMachine
         });
     }
 
-    private static SessionDecision HandleTargetLocksChecked(SessionTurn turn)
-    {
-        if (turn.Session.TargetsWaitSince is null || !turn.Session.Placement.Ready) return SessionTurn.CreateNoOp("not_waiting");
-        if (turn.DecisionContext.Targets is not { Taken: true }) return SessionTurn.CreateNoOp("targets_held");
-        AdvanceSession(turn, ignoreRetryDelay: true);
-        return turn.ToAcceptedDecision();
-    }
-
     /// <summary>Releases the worker slot after a long wait for target locks. Otherwise the lock holders might never get a worker.</summary>
-    private static SessionDecision CheckTargetWaitTimeout(SessionTurn turn)
+    public SessionDecision CheckWaitTimeout()
     {
         if (turn.Session.TargetsWaitUntil > turn.Now) return SessionTurn.CreateNoOp("not_due");
-        QueueForWorker(turn, PhraseFallback.LockWait + turn.Session.TargetsWaitFor);
+        turn.Placement.QueueForWorker(PhraseFallback.LockWait + turn.Session.TargetsWaitFor);
         return turn.ToAcceptedDecision();
     }
 }
