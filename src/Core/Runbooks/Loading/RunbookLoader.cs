@@ -43,9 +43,6 @@ public static class RunbookLoader
     /// <summary>The maximum document size, in UTF-8 bytes.</summary>
     public const int MaxBytes = RunbookDocumentLimits.MaxBytes;
 
-    /// <summary>The size of the document for typed SQL, whose characters can take six bytes each in JSON.</summary>
-    private const int MaxSqlDocumentBytes = 8 * AdHocCommand.MaxSqlLength;
-
     private const string MissingIdMessage =
         "The runbook has no ID, and no file name to take it from. Add a line such as `runbook_id: restart-web` (in Markdown, `id:` under `runbook:`).";
 
@@ -67,17 +64,10 @@ public static class RunbookLoader
     /// <param name="usableRunbooks">Resolves the runbooks that the document uses. If null, a document that uses another runbook is rejected.</param>
     /// <param name="defaultId">The ID of a document that declares none. If null, such a document is rejected.</param>
     public static RunbookLoadResult Load(
-        string text, RunbookFormat format = RunbookFormat.Yaml, IUsedRunbookResolver? usableRunbooks = null, string? defaultId = null) =>
-        Load(text, format, usableRunbooks, defaultId, MaxBytes);
-
-    /// <summary>Loads the document that is built from ad hoc commands. It is never stored, so SQL can make it larger than a runbook.</summary>
-    internal static RunbookLoadResult LoadCommands(string json, bool hasSql) =>
-        Load(json, RunbookFormat.Json, usableRunbooks: null, defaultId: null, hasSql ? MaxSqlDocumentBytes : MaxBytes);
-
-    private static RunbookLoadResult Load(string text, RunbookFormat format, IUsedRunbookResolver? usableRunbooks, string? defaultId, int maxBytes)
+        string text, RunbookFormat format = RunbookFormat.Yaml, IUsedRunbookResolver? usableRunbooks = null, string? defaultId = null)
     {
         var problems = new RunbookProblemCollector();
-        var tree = ParseTree(text, format, problems, defaultId, maxBytes);
+        var tree = ParseTree(text, format, problems, defaultId);
         if (ParseAndValidate(tree, RunbookSchemaDefinition.Runbook, problems) is not var (runbook, rules))
             return new RunbookLoadResult(null, problems.ToSortedList());
         var composer = UsesOtherRunbooks(runbook)
@@ -88,7 +78,7 @@ public static class RunbookLoader
             ValidateSecretInputs(runbook, composer, rules);
         if (problems.HasProblems)
             return new RunbookLoadResult(null, problems.ToSortedList());
-        var result = ReloadFromCanonicalJson(runbook, composer, rules, problems, maxBytes);
+        var result = ReloadFromCanonicalJson(runbook, composer, rules, problems);
         return result.Runbook is not { } reloaded ? result : result with
         {
             Runbook = reloaded with { OptionalInputs = runbook.OptionalInputs },
@@ -122,12 +112,10 @@ public static class RunbookLoader
     /// Loads a stored runbook from its canonical JSON (see <see cref="CanonicalRunbookSerializer"/>), which already includes the steps of the
     /// runbooks that it uses.
     /// </summary>
-    public static RunbookLoadResult LoadStored(string canonicalJson) => LoadStored(canonicalJson, MaxBytes);
-
-    private static RunbookLoadResult LoadStored(string canonicalJson, int maxBytes)
+    public static RunbookLoadResult LoadStored(string canonicalJson)
     {
         var problems = new RunbookProblemCollector();
-        var tree = ReadTree(canonicalJson, RunbookFormat.Json, problems, maxBytes);
+        var tree = ReadTree(canonicalJson, RunbookFormat.Json, problems);
         var parsed = ParseAndValidate(tree, StoredRunbookSchemaDefinition.Runbook, problems);
         return problems.HasProblems ? new RunbookLoadResult(null, problems.ToSortedList()) : new RunbookLoadResult(parsed!.Value.Runbook, []);
     }
@@ -253,9 +241,9 @@ public static class RunbookLoader
     /// fix them.
     /// </summary>
     private static RunbookLoadResult ReloadFromCanonicalJson(
-        Runbook runbook, RunbookComposer? composer, RunbookValidator rules, RunbookProblemCollector problems, int maxBytes = MaxBytes)
+        Runbook runbook, RunbookComposer? composer, RunbookValidator rules, RunbookProblemCollector problems)
     {
-        var stored = LoadStored(CanonicalRunbookSerializer.ToJson(runbook), maxBytes);
+        var stored = LoadStored(CanonicalRunbookSerializer.ToJson(runbook));
         foreach (var problem in stored.Problems)
         {
             var errorMessage = problem.Path.Length > 0 ? problem.Message : "The document is too large after defaults are applied: " + problem.Message;
@@ -266,20 +254,19 @@ public static class RunbookLoader
         return problems.HasProblems ? new RunbookLoadResult(null, problems.ToSortedList()) : stored;
     }
 
-    private static RawNode? ParseTree(
-        string text, RunbookFormat format, RunbookProblemCollector problems, string? defaultId = null, int maxBytes = MaxBytes) =>
-        ReadTree(text, format, problems, maxBytes) switch
+    private static RawNode? ParseTree(string text, RunbookFormat format, RunbookProblemCollector problems, string? defaultId = null) =>
+        ReadTree(text, format, problems) switch
         {
             RawMap map => ShortFormExpander.ExpandRunbook(map, defaultId),
             var other => other,
         };
 
-    private static RawNode? ReadTree(string text, RunbookFormat format, RunbookProblemCollector problems, int maxBytes = MaxBytes)
+    private static RawNode? ReadTree(string text, RunbookFormat format, RunbookProblemCollector problems)
     {
         var size = Encoding.UTF8.GetByteCount(text);
-        if (size > maxBytes)
+        if (size > MaxBytes)
         {
-            var problem = CreateTooLargeProblem(size, maxBytes);
+            var problem = CreateTooLargeProblem(size);
             problems.Add(SourcePosition.Start, problem.Path, problem.Message);
             return null;
         }
@@ -300,6 +287,6 @@ public static class RunbookLoader
     // Matches a `runbook:` key in the front matter at the start of a Markdown document.
     private static BoundedRegex MarkdownRunbookRegex => field ??= new("""\A\uFEFF?---[ \t]*\r?\n(?:(?!---).*\n)*?runbook[ \t]*:""");
 
-    private static RunbookProblem CreateTooLargeProblem(int size, int maxBytes = MaxBytes) =>
-        new(1, 1, "", $"The document has {size} bytes; the maximum is {maxBytes}.");
+    private static RunbookProblem CreateTooLargeProblem(int size) =>
+        new(1, 1, "", $"The document has {size} bytes; the maximum is {MaxBytes}.");
 }

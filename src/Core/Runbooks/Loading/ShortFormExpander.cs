@@ -24,6 +24,9 @@ internal static class ShortFormExpander
         return Rewrite(root, field => field.Name is "prechecks" or "steps" or "postchecks" ? ExpandSteps(field.Value) : field.Value);
     }
 
+    /// <summary>Gives <c>{{run.timestamp}}</c> its stored name.</summary>
+    public static string ExpandTimestamp(string text) => ReplaceValues(text, TimestampTemplate, item: null);
+
     private static RawNode ExpandSteps(RawNode steps, bool isLoop = false) =>
         steps is RawList list ? list with { Items = [.. list.Items.Select(item => item is RawMap step ? ExpandStep(step, isLoop) : item)] } : steps;
 
@@ -51,14 +54,15 @@ internal static class ShortFormExpander
     /// <summary>Gives the values that Cavra provides their stored names. In typed commands, the short ones belong to other tools.</summary>
     private static RawNode ReplaceValues(RawNode node, string timestamp, string? item) => node switch
     {
-        RawScalar scalar when scalar.Text.Contains("{{", StringComparison.Ordinal) => scalar with
-        {
-            Text = ProvidedValueRegex.Replace(scalar.Text, match => match.Groups["item"].Success ? item ?? match.Value : timestamp),
-        },
+        RawScalar scalar => scalar with { Text = ReplaceValues(scalar.Text, timestamp, item) },
         RawList list => list with { Items = [.. list.Items.Select(each => ReplaceValues(each, timestamp, item))] },
         RawMap map => Rewrite(map, field => ReplaceValues(field.Value, timestamp, item)),
         _ => node,
     };
+
+    private static string ReplaceValues(string text, string timestamp, string? item) => text.Contains("{{", StringComparison.Ordinal)
+        ? ProvidedValueRegex.Replace(text, match => match.Groups["item"].Success ? item ?? match.Value : timestamp)
+        : text;
 
     private static BoundedRegex ProvidedValueRegex => field ??= new(@"\{\{ *((?<item>item)|run\.timestamp) *\}\}", RegexOptions.ExplicitCapture);
 

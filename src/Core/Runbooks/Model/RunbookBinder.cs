@@ -10,7 +10,7 @@ namespace Cavra.Actors.Runbooks.Model;
 /// </summary>
 internal static class RunbookBinder
 {
-    private static readonly ImmutableArray<TargetEnvironment> AllEnvironments = [TargetEnvironment.Dev, TargetEnvironment.Staging,
+    internal static readonly ImmutableArray<TargetEnvironment> AllEnvironments = [TargetEnvironment.Dev, TargetEnvironment.Staging,
         TargetEnvironment.Prod];
 
     public static Runbook BindRunbook(RawMap root)
