@@ -53,7 +53,7 @@ public sealed class GracePeriodTests
 
     private static SessionScenario Start()
     {
-        var cloud = new PlannedTarget
+        var cloud = new PlannedWorkerTarget
         {
             Kind = InventoryCloud.KindName,
             Name = "aws",

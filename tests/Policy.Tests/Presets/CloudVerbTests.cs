@@ -3,6 +3,7 @@ using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Targets;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using static Cavra.Actors.Presets.TeamPlanFixture;
 
 namespace Cavra.Actors.Presets;
@@ -127,7 +128,7 @@ public sealed class CloudVerbTests
         {
             Profile = EnvironmentProfile.ProdStandard,
             Command = new() { Argv = [script], Shell = true },
-            TargetRules = TargetCommandRules.Find(new()
+            TargetRules = TargetCommandRules.Find(new PlannedWorkerTarget
             {
                 Kind = InventoryCloud.KindName,
                 Name = cloud.Name,

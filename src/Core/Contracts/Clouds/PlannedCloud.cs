@@ -2,7 +2,7 @@ using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Clouds;
 
-/// <summary>Reads and writes a cloud's <see cref="PlannedTarget.Settings"/>.</summary>
+/// <summary>Reads and writes a cloud's <see cref="PlannedWorkerTarget.Settings"/>.</summary>
 public sealed class PlannedCloud
 {
     /// <summary>How much longer than its command a role session lasts, to allow for the sandbox's start and for clock differences.</summary>
@@ -10,9 +10,9 @@ public sealed class PlannedCloud
 
     private const string VariablePrefix = "variable.";
 
-    private readonly PlannedTarget _target;
+    private readonly PlannedWorkerTarget _target;
 
-    private PlannedCloud(PlannedTarget target) => _target = target;
+    private PlannedCloud(PlannedWorkerTarget target) => _target = target;
 
     public string Name => _target.Name;
 
@@ -38,7 +38,8 @@ public sealed class PlannedCloud
     public int MaxRoleSeconds => ((GetNumber("max_role_minutes") ?? InventoryCloud.DefaultRoleMinutes) * 60) - RoleMarginSeconds;
 
     /// <summary>Returns null if the target is not a cloud.</summary>
-    public static PlannedCloud? From(PlannedTarget? target) => target?.Kind == InventoryCloud.KindName ? new(target) : null;
+    public static PlannedCloud? From(IPlannedTarget? target) =>
+        target is PlannedWorkerTarget { Kind: InventoryCloud.KindName } cloud ? new(cloud) : null;
 
     public static ImmutableSortedDictionary<string, string> CreateSettings(InventoryCloud cloud)
     {

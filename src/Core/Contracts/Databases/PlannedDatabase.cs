@@ -6,7 +6,7 @@ namespace Cavra.Actors.Databases;
 
 /// <summary>A database, captured when the plan was created so that the step connects to exactly the database that was approved.</summary>
 [GenerateSerializer, Alias("cavra.planned-database"), Immutable]
-public sealed record PlannedDatabase
+public sealed record PlannedDatabase : IPlannedTarget
 {
     public const string ConnectorName = "database";
 
@@ -116,7 +116,11 @@ public sealed record PlannedDatabase
         Jump = Jump,
     };
 
-    public StepTarget ToStepTarget() => new(TargetKindNames.Database, Name, Labels, () => this);
+    [JsonIgnore] public string Kind => TargetKindNames.Database;
+
+    public StepTarget ToStepTarget() => new(Kind, Name, Labels, () => this);
+
+    public IEnumerable<StepTarget> ListEntries() => [ToStepTarget()];
 }
 
 /// <summary>A database user.</summary>

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Kubernetes;
 
 /// <summary>A Kubernetes cluster, captured when the plan was created so that the step connects to exactly the cluster that was approved.</summary>
 [GenerateSerializer, Alias("cavra.planned-kube-cluster"), Immutable]
-public sealed record PlannedKubeCluster
+public sealed record PlannedKubeCluster : IPlannedTarget
 {
     /// <summary>The prefix of every user name that Cavra impersonates, as in <c>cavra:alice</c>.</summary>
     public const string ImpersonatedUserPrefix = "cavra:";
@@ -91,5 +91,9 @@ public sealed record PlannedKubeCluster
     /// <summary>Whether the command is a read that the proxy of a read-only step would refuse.</summary>
     [JsonIgnore] public bool IsPrivilegedRead => ReadsPod || ReadsSecrets;
 
-    public StepTarget ToStepTarget() => new(TargetKindNames.Cluster, Name, Labels, () => this);
+    [JsonIgnore] public string Kind => TargetKindNames.Cluster;
+
+    public StepTarget ToStepTarget() => new(Kind, Name, Labels, () => this);
+
+    public IEnumerable<StepTarget> ListEntries() => [ToStepTarget()];
 }

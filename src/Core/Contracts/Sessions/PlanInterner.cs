@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Sessions;
 
@@ -37,7 +38,7 @@ public sealed class PlanInterner
         ApprovalPolicy = Intern(step.ApprovalPolicy),
         Quorum = Intern(step.Quorum),
         Connector = Intern(step.Connector),
-        Hosts = InternArray(step.Hosts, InternHost),
+        Target = step.Target is PlannedHosts group ? Intern(new PlannedHosts(InternArray(group.Hosts, InternHost))) : step.Target,
         Rollout = Intern(step.Rollout),
         Services = InternArray(step.Services),
         Outputs = InternArray(step.Outputs),

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Sessions;
 
 /// <summary>One step of a plan: exactly what runs, and the rules that apply to it.</summary>
 [GenerateSerializer, Alias("cavra.planned-step"), Immutable]
-public sealed record PlannedStep
+public sealed partial record PlannedStep
 {
     /// <summary>The step number, counted from 1 across all phases.</summary>
     [Id(0)] public required int Number { get; init; }
@@ -109,9 +109,9 @@ public sealed record PlannedStep
     [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Connector { get; init; }
 
-    /// <summary>The target hosts, in start order. Omitted if there are none.</summary>
-    [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public ImmutableArray<PlannedHost> Hosts { get; init; }
+    /// <summary>The <see cref="Target"/> if it is a group of hosts, in start order. Otherwise a default array.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<PlannedHost> Hosts { get => Target is PlannedHosts group ? group.Hosts : default; init => SetHosts(value); }
 
     /// <summary>The hosts for enumerating, because <see cref="Hosts"/> is a default array if there are none.</summary>
     [JsonIgnore] public ImmutableArray<PlannedHost> AllHosts => Hosts.IsDefault ? [] : Hosts;
@@ -244,19 +244,23 @@ public sealed record PlannedStep
     [Id(61), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedTerminal? Terminal { get; init; }
 
-    /// <summary>The Kubernetes cluster that the step can reach through the worker's proxy. Null if it has none.</summary>
-    [Id(100), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public PlannedKubeCluster? Cluster { get; init; }
+    /// <summary>The <see cref="Target"/> if it is a Kubernetes cluster, which the step reaches through the worker's proxy.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PlannedKubeCluster? Cluster { get => Target as PlannedKubeCluster; init => SetTarget(value); }
 
     /// <summary>The file that the worker transfers, with the effect that the command describes. Null for other steps.</summary>
     [Id(220), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public FileCopy? Copy { get; init; }
 
-    /// <summary>The database that receives the step's SQL. Null if it has none.</summary>
-    [Id(130), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public PlannedDatabase? Database { get; init; }
+    /// <summary>The <see cref="Target"/> if it is a database, which receives the step's SQL.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PlannedDatabase? Database { get => Target as PlannedDatabase; init => SetTarget(value); }
 
-    /// <summary>The step's target, if its kind has no field of its own. Otherwise null.</summary>
-    [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedTarget? Target { get; init; }
+    /// <summary>The one thing that the step acts on, or null. JSON has it in the field of its kind.</summary>
+    [JsonIgnore] public IPlannedTarget? Target { get => _target; init => _target = value; }
+
+    /// <summary>The <see cref="Target"/> if it is of any other kind, such as a cloud.</summary>
+    [JsonPropertyName(TargetReference.Field), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PlannedWorkerTarget? WorkerTarget { get => Target as PlannedWorkerTarget; init => SetTarget(value); }
 
     /// <summary>The login to <see cref="Target"/>: <c>read</c>, <c>none</c> or <c>check</c>. Null means the one that can make changes.</summary>
     [Id(940), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Login { get; init; }
@@ -268,7 +272,7 @@ public sealed record PlannedStep
     [Id(942), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public int GraceSeconds { get; init; }
 
     /// <summary>Whether the plan has a copy of inventory entries for the step, which can become outdated.</summary>
-    [JsonIgnore] public bool HasTargets => !AllHosts.IsEmpty || FindSingleTarget() is not null;
+    [JsonIgnore] public bool HasTargets => Target is not (null or PlannedHosts { Hosts.IsEmpty: true });
 
     /// <summary>The files and services of an automatic preview or rollback on hosts. Null for other steps.</summary>
     [Id(120), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedHostChange? HostChange { get; init; }
@@ -344,18 +348,6 @@ public sealed record PlannedStep
 
     /// <summary>The other runbooks whose requirements apply to the step, because it is included from them or undoes them. Default: none.</summary>
     [Id(175), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<SourceRunbook> SourceRunbooks { get; init; }
-
-    /// <summary>Lists the step's targets, whichever fields hold them. Free-form <see cref="Targets"/> are only the names of locks.</summary>
-    public IEnumerable<StepTarget> ListTargets()
-    {
-        foreach (var host in AllHosts)
-            yield return host.ToStepTarget();
-        if (FindSingleTarget() is { } target)
-            yield return target;
-    }
-
-    /// <summary>Returns the target of a step that does not run on hosts, or null. Only hosts come in groups.</summary>
-    public StepTarget? FindSingleTarget() => Cluster?.ToStepTarget() ?? Database?.ToStepTarget() ?? Target?.ToStepTarget();
 
     /// <summary>Returns the first step that this automatic preview belongs to, or null if it is none.</summary>
     public PlannedStep? FindPreviewed(IEnumerable<PlannedStep> plan) =>

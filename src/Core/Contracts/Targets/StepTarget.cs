@@ -4,7 +4,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Targets;
 
-/// <summary>One target of a planned step, of any kind. <see cref="Sessions.PlannedStep.ListTargets"/> lists them.</summary>
+/// <summary>One inventory entry of a planned step's target. <see cref="Sessions.PlannedStep.ListTargets"/> lists them.</summary>
 /// <param name="labels">Null for a host whose labels are recorded with the run instead of the plan.</param>
 /// <param name="getPinned">Returns the plan's copy of the target. It is called only for the digest, because a plan can have thousands.</param>
 public sealed class StepTarget(string kind, string name, ImmutableSortedDictionary<string, string>? labels, Func<object> getPinned)

@@ -11,7 +11,7 @@ public static class TargetLockNames
     public const string HostPrefix = "host:";
     private const string ClusterPrefix = "kube:";
 
-    public static string ForTarget(PlannedTarget target) => $"{target.Kind}:{target.Name}";
+    public static string ForTarget(PlannedWorkerTarget target) => $"{target.Kind}:{target.Name}";
 
     public static string ForHost(string name) => HostPrefix + name;
 

@@ -78,7 +78,7 @@ public static class GrantedHosts
         digest.WriteStrings(step.Rollback?.Command.Argv ?? []).WriteStrings(step.Preview?.Command.Argv ?? []);
         digest.WriteString(step.Become).WriteString(step.Rollback?.Become).WriteString(step.WorkingDirectory);
         digest.WriteStrings(step.Network).WriteStrings(step.Writable).WriteString(step.Database?.Name).WriteString(step.Cluster?.Name);
-        if (step.Target is { } target)
+        if (step.WorkerTarget is { } target)
             digest.WriteString(target.Kind).WriteString(target.Name);
         var known = step.Inventory.IsDefault ? [] : step.Inventory.RemoveAll(host => host.IsInOtherWave);
         return digest.WriteStrings([.. known.Select(GrantBinding.ComputeDigest)]).ComputeDigest();

@@ -13,7 +13,7 @@ internal static class TargetCommandRules
     public const string ChangeRuleId = "approval.target";
 
     /// <summary>The rules for a step whose cloud is not known yet. Every cloud recognizes the same deletions.</summary>
-    public static ITargetCommandRules ForAnyCloud { get; } = Find(new()
+    public static ITargetCommandRules ForAnyCloud { get; } = Find(new PlannedWorkerTarget
     {
         Kind = InventoryCloud.KindName,
         Name = "",
@@ -23,7 +23,7 @@ internal static class TargetCommandRules
         Settings = ImmutableSortedDictionary<string, string>.Empty,
     })!;
 
-    public static ITargetCommandRules? Find(PlannedTarget? target) => PlannedCloud.From(target) is { } cloud ? new CloudCommandRules(cloud) : null;
+    public static ITargetCommandRules? Find(IPlannedTarget? target) => PlannedCloud.From(target) is { } cloud ? new CloudCommandRules(cloud) : null;
 
     /// <summary>Returns whether the step looks like a read on its target, but is not proven to be one.</summary>
     public static bool IsUnprovenRead(PlannedStep step, EnvironmentProfile profile, PolicyData data)

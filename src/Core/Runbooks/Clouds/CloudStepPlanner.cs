@@ -18,7 +18,7 @@ internal sealed class CloudStepPlanner : IChangePlanner
 
         var isRead = step.IsPreview || context.Request.HasNoSideEffects(planned);
         var login = planned.Login ?? (isRead && cloud.HasReadLogin ? TargetLogins.Read : null);
-        var unused = planned.Target!.Logins.Remove(cloud.GetCredential(login)!);
+        var unused = planned.WorkerTarget!.Logins.Remove(cloud.GetCredential(login)!);
         planned = planned with { Login = login, Credentials = planned.Credentials.RemoveAll(use => unused.Contains(use.Id)) };
 
         if (FindLoginProblem(planned, cloud, context) is { } problem)

@@ -53,7 +53,7 @@ public static class PlannedStepFields
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(note);
         foreach (var notice in step.Database is null ? [] : DatabaseStepFields.ListNotices(step))
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(notice);
-        foreach (var user in step.Target is null ? [] : TargetKinds.DescribeAccess(step).Users)
+        foreach (var user in step.WorkerTarget is null ? [] : TargetKinds.DescribeAccess(step).Users)
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new("role", user));
         foreach (var notice in step.TypedFolder is null ? [] : TypedFolderFormatter.ListNotices(step.TypedFolder))
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(notice);

@@ -75,7 +75,7 @@ public static class TargetKinds
     {
         if (FindForStep(step) is { } kind)
             return kind.FindChange(step, scope);
-        return step.Target is { } unknown ? new(TargetStepField.ChangeRuleId, $"this server does not know the kind {unknown.Kind}") : null;
+        return step.WorkerTarget is { } unknown ? new(TargetStepField.ChangeRuleId, $"this server does not know the kind {unknown.Kind}") : null;
     }
 
     private static string DescribeUnknownKind(string name) =>

@@ -21,8 +21,8 @@ internal static class TargetStepField
     public static StepField Definition { get; } = StepField.CreateStringField(Name, Shape, s => s.Target, (s, v) => s.Target = v) with
     {
         EffectDescription = "the target",
-        GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Target?.ToReference().ToString()),
-        GetDigestValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Target?.ToStepTarget().Digest),
+        GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.WorkerTarget?.ToReference().ToString()),
+        GetDigestValues = s => StepFieldSchemas.ToArrayOrEmpty(s.WorkerTarget?.ToStepTarget().Digest),
         IsInDigest = true,
     };
 

@@ -39,7 +39,7 @@ internal abstract class WorkerTargetKind<T> : ITargetKind
 
     public virtual TargetAccess DescribeAccess(PlannedStep step)
     {
-        var target = step.Target!;
+        var target = step.WorkerTarget!;
         return new()
         {
             Locks = [TargetLockNames.ForTarget(target)],
@@ -50,13 +50,13 @@ internal abstract class WorkerTargetKind<T> : ITargetKind
 
     public TargetFacts DescribeToPolicy(PlannedStep step)
     {
-        var settings = step.Target!.Settings.Select(setting => (setting.Key, (object)setting.Value));
-        return new(TargetReference.Field, step.Target.ToStepTarget(), [("kind", Name), .. settings]);
+        var settings = step.WorkerTarget!.Settings.Select(setting => (setting.Key, (object)setting.Value));
+        return new(TargetReference.Field, step.WorkerTarget.ToStepTarget(), [("kind", Name), .. settings]);
     }
 
     public TargetChange? FindChange(PlannedStep step, RecheckScope scope)
     {
-        var planned = step.Target!;
+        var planned = step.WorkerTarget!;
         var current = scope.Inventory.Get<T>().GetValueOrDefault(planned.Name);
         if (DescribeChange(planned, current, scope.Environment) is not { } change)
             return null;
@@ -65,7 +65,7 @@ internal abstract class WorkerTargetKind<T> : ITargetKind
 
     public RelabeledTarget? FindNewLabels(PlannedStep step, TargetInventory inventory)
     {
-        var planned = step.Target!;
+        var planned = step.WorkerTarget!;
         if (!inventory.Get<T>().TryGetValue(planned.Name, out var current) || current.Labels.SequenceEqual(planned.Labels))
             return null;
         return new($"the {Name} {planned.Name}", step with { Target = planned with { Labels = current.Labels } });
@@ -74,7 +74,7 @@ internal abstract class WorkerTargetKind<T> : ITargetKind
     /// <summary>The new plan looks the target's endpoints and logins up again.</summary>
     public RunbookStep AddRollbackTarget(RunbookStep undo, PlannedStep step)
     {
-        var target = step.Target!;
+        var target = step.WorkerTarget!;
         return undo with
         {
             Target = target.ToReference().ToString(),
@@ -130,7 +130,7 @@ internal abstract class WorkerTargetKind<T> : ITargetKind
         }
     }
 
-    private PlannedTarget Pin(T target) => new()
+    private PlannedWorkerTarget Pin(T target) => new()
     {
         Kind = Name,
         Name = target.Name,
@@ -141,7 +141,7 @@ internal abstract class WorkerTargetKind<T> : ITargetKind
         NetworkSegment = target.NetworkSegment,
     };
 
-    private string? DescribeChange(PlannedTarget planned, T? current, TargetEnvironment environment)
+    private string? DescribeChange(PlannedWorkerTarget planned, T? current, TargetEnvironment environment)
     {
         if (current is null)
             return "was removed";

@@ -41,7 +41,7 @@ internal static class SessionFrameFactory
             RunbookVersion = plan.RunbookVersion,
             RunbookDigest = plan.RunbookDigest,
             ValidationMode = plan.ValidationMode,
-            Requester = plan.Steps.Any(step => step.Target is not null || KubeStepRules.NeedsRequester(step)) ? session.RequestedBy : null,
+            Requester = plan.Steps.Any(step => step.WorkerTarget is not null || KubeStepRules.NeedsRequester(step)) ? session.RequestedBy : null,
         };
     }
 

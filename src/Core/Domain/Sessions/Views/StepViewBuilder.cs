@@ -61,7 +61,7 @@ public static class StepViewBuilder
             Probe = planned.HostChange?.Probe,
             Undo = planned.Undo,
             Database = planned.Database,
-            Target = planned.Target?.ToReference(),
+            Target = planned.WorkerTarget?.ToReference(),
             HasPrivateOutput = planned.HasPrivateOutput,
             HasPrivateFiles = planned.HasPrivateFiles,
             Fields = PlannedStepFields.GetDisplayValues(planned),

@@ -57,7 +57,7 @@ internal static class PlanValidator
             var commands = StepConnectorRegistry.GetForStep(step).RequiresDatabase ? [] : step.Command.Argv.Concat(step.Rollback?.Command.Argv ?? []);
             var messages = step
                 .Writable.Select(StepAccessValidator.ValidateWritablePath)
-                .Concat(step.Network.Except(step.Target?.Endpoints ?? []).Select(StepAccessValidator.ValidateNetworkTarget))
+                .Concat(step.Network.Except(step.WorkerTarget?.Endpoints ?? []).Select(StepAccessValidator.ValidateNetworkTarget))
                 .Concat(
                     step.Targets.Select(t =>
                         t.Length is 0 or > 256 || t.Any(char.IsControl) ? "A target must have 1 to 256 characters and no control characters." : null

@@ -4,7 +4,7 @@ namespace Cavra.Actors.Targets;
 
 /// <summary>A plan's copy of a target whose kind has no field of its own. Approvals cover all of it.</summary>
 [GenerateSerializer, Alias("cavra.planned-target"), Immutable]
-public sealed record PlannedTarget
+public sealed record PlannedWorkerTarget : IPlannedTarget
 {
     /// <summary>The kind of target.</summary>
     [Id(0)] public required string Kind { get; init; }
@@ -31,4 +31,6 @@ public sealed record PlannedTarget
     public TargetReference ToReference() => new(Kind, Name);
 
     public StepTarget ToStepTarget() => new(Kind, Name, Labels, () => this);
+
+    public IEnumerable<StepTarget> ListEntries() => [ToStepTarget()];
 }
