@@ -22,7 +22,7 @@ public sealed class StepPreviewTests
     private static readonly string[] DefaultedFields =
     [
         nameof(RunbookStep.RollbackOf), "CanExtendTimeout", "InfersRollback", "TestsHost", "Prompt", "IsCleanup", "ForEach",
-        "LoopKey", "FailsRunAtEnd", nameof(RunbookStep.Grace),
+        "LoopKey", "FailsRunAtEnd", "DeclinesPreview", "IsIrreversibleByDefault", nameof(RunbookStep.Grace),
         nameof(RunbookStep.Description), nameof(RunbookStep.Preview), nameof(RunbookStep.Rollback), nameof(RunbookStep.RequiresRollback),
         nameof(RunbookStep.Critical), nameof(RunbookStep.Destructive), nameof(RunbookStep.Irreversible), nameof(RunbookStep.BlastRadius),
         nameof(RunbookStep.OnFailure), nameof(RunbookStep.Quorum), nameof(RunbookStep.MaxRetries), nameof(RunbookStep.ActionBudget),

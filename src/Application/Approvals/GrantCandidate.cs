@@ -1,12 +1,14 @@
 using Cavra.Actors.Grants;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.Approvals;
 
 /// <summary>How a standing approval fits a new run.</summary>
 /// <param name="Mismatch">Why it fits on no host, or null.</param>
-internal sealed record GrantCandidate(Grant Grant, string? Mismatch)
+/// <param name="Preapproved">The run as it is planned under a grant.</param>
+internal sealed record GrantCandidate(Grant Grant, string? Mismatch, PlanReply Preapproved)
 {
     /// <summary>For a grant with open inputs, the run's plan with their placeholders. Otherwise null.</summary>
     public PlanReply? General { get; init; }
@@ -27,9 +29,18 @@ internal sealed record GrantCandidate(Grant Grant, string? Mismatch)
 
     public bool IsCovering => Problem is null && Suspended.IsEmpty;
 
-    public GrantMatch ToMatch(PlanReply planned) => new(Grant.GrantId, Problem)
+    /// <summary>Returns whether a run that started now would ask nobody.</summary>
+    public bool ApprovesAt(DateTimeOffset now) =>
+        IsCovering && Grant.IsInForce(now) && Grant.GetUses(now).Recent.Length < Grant.Scope.Runs!.MaxRuns;
+
+    public GrantMatch ToMatch(SessionPlan plan)
     {
-        DefinitionDigest = Grant.Scope.Runs!.Bounds is null ? null : planned.Definition?.Digest,
-        Additions = StricterPolicy is null && !Unapproved.IsEmpty ? GrantedHosts.ListCommands(General ?? planned) : default,
-    };
+        var targets = GrantBinding.ListAllTargets(Preapproved.Plan!);
+        return new(Grant.GrantId, Problem)
+        {
+            DefinitionDigest = Grant.Scope.Runs!.Bounds is null ? null : Preapproved.Definition?.Digest,
+            Additions = StricterPolicy is null && !Unapproved.IsEmpty ? GrantedHosts.ListCommands(General ?? Preapproved) : default,
+            Targets = targets.SequenceEqual(GrantBinding.ListAllTargets(plan)) ? default : targets,
+        };
+    }
 }

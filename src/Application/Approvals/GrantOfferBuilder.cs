@@ -38,10 +38,8 @@ public sealed class GrantOfferBuilder(
     {
         var start = new SessionStartRequest(request) { Origin = request.Origin };
         if (!StandingGrantMatcher.CanUseGrant(start, planned.Plan!) || requests.CheckPolicy(request.Actor.Tenant) is not null) return null;
-        if (await matcher.FindAsync(start, planned, cancellationToken) is not { IsCovering: true, Grant: var grant }) return null;
-        var now = time.GetUtcNow();
-        return grant.IsInForce(now) && grant.GetUses(now).Recent.Length < grant.Scope.Runs!.MaxRuns
-            ? $"The standing approval {grant.GrantId} covers this run, so it makes its changes without waiting for an approver."
+        return await matcher.FindAsync(start, planned, cancellationToken) is { } found && found.ApprovesAt(time.GetUtcNow())
+            ? $"The standing approval {found.Grant.GrantId} covers this run, so it makes its changes without waiting for an approver."
             : null;
     }
 

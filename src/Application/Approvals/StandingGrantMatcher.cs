@@ -38,7 +38,9 @@ public sealed class StandingGrantMatcher(
         // The grant must stay ended if the change is reverted.
         if (found.Mismatch is not null)
             await reviewer.ReviewAsync(start.Request.Actor.Tenant, found.Grant, GrantedRuns.MaxVariants, cancellationToken);
-        var match = found.ToMatch(planned) with { DeferredHosts = found.IsCovering ? start.Request.SkippedHosts : default };
+        if (found.ApprovesAt(time.GetUtcNow())) planned = found.Preapproved;
+        plan = planned.Plan!;
+        var match = found.ToMatch(plan) with { DeferredHosts = found.IsCovering ? start.Request.SkippedHosts : default };
         if (found.General?.Plan is { } general) plan = OpenSqlInputs.LimitRows(plan, general);
         plan = plan with { Digest = "", GrantMatch = match };
         return planned with { Plan = plan with { Digest = PlanJson.ComputeDigest(plan) } };
@@ -87,9 +89,10 @@ public sealed class StandingGrantMatcher(
             .Where(grant => GrantCoverage.IsHolder(grant.Scope, actor) || grant.Scope.Holder == schedule)
             .Where(grant => !all.Any(other => GrantCoverage.IsReplacedBy(grant, other)))
             .ToList();
+        if (grants.Count == 0) return null;
+        planned = await PlanPreapprovedAsync(start.Request, planned, cancellationToken);
         List<GrantCandidate> candidates = [];
         foreach (var grant in grants) candidates.Add(Compare(grant, await GeneralizeAsync(start, planned, grant)));
-        if (candidates.Count == 0) return null;
         return candidates.OrderBy(candidate => candidate.Mismatch is not null)
             .ThenBy(candidate => IsOver(candidate.Grant))
             .ThenBy(candidate => candidate.Problem is not null)
@@ -101,14 +104,24 @@ public sealed class StandingGrantMatcher(
                 ?? FindTokenCreator(grant, actor)
                 ?? FindInviter(grant, actor)
                 ?? reviewer.FindEndedTeam(actor.Tenant, grant);
-            return mismatch is not null ? new(grant, mismatch) : new GrantCandidate(grant, null)
+            return mismatch is not null ? new(grant, mismatch, planned) : new GrantCandidate(grant, null, planned)
             {
                 General = general,
                 Unapproved = GrantedHosts.ListUnapproved(grant.Scope, general ?? planned),
-                Suspended = GrantedHosts.ListHosts(planned.Plan.Steps).RemoveAll(host => grant.FindSuspension(host) is null),
+                Suspended = GrantedHosts.ListHosts(planned.Plan!.Steps).RemoveAll(host => grant.FindSuspension(host) is null),
                 StricterPolicy = GrantCoverage.FindStricterPolicy(grant, actor.Tenant, planned.Plan, access),
             };
         }
+    }
+
+    /// <summary>Plans the run as its grant was planned. If the runbook has changed meanwhile, the first plan stays.</summary>
+    private async Task<PlanReply> PlanPreapprovedAsync(PlanRequest request, PlanReply planned, CancellationToken cancellationToken)
+    {
+        if (planned.IsPreapproved) return planned;
+        var plan = planned.Plan!;
+        var again = await grains.PlanSessionAsync(request with { IsPreapproved = true, Environment = plan.Environment }, cancellationToken);
+        var isSameRun = again.Plan is { } other && other.RunbookDigest == plan.RunbookDigest && other.EnvironmentProfile == plan.EnvironmentProfile;
+        return isSameRun && again.Problems.Length == planned.Problems.Length ? again : planned;
     }
 
     /// <summary>Plans the run with placeholders for the grant's open inputs. Returns null if it has none, or the runbook has changed.</summary>

@@ -112,6 +112,8 @@ internal sealed partial class SessionPlanner(
         if (GeneratedTicket.IsGenerated(request.TicketId) && !request.IsTicketGenerated)
             return new() { Problems = [FieldRefusalFactory.Create("ticket_id", GeneratedTicket.ReservedMessage)] };
         entry = entry with { Runbook = await SourceRunbooks.MarkUsedStepsAsync(entry) };
+        if (request.Command is null && entry.IsMarkdown)
+            entry = entry with { Runbook = entry.Runbook with { Intent = RunIntent.ForMarkdown } };
         await EnsureRegistriesCurrentAsync(registryStamp);
         var reply = await SelectProfileAndPlanAsync(request, entry);
         if (reply.Problems.Any(p => RegistryProblemCodes.Contains(p.Code)) && await TryFindRegistryChangesAsync())
@@ -202,7 +204,8 @@ internal sealed partial class SessionPlanner(
             subjects.Version,
             GetPlanOrigin(entry.Document) is { Signed: true },
             IsScheduled: request.Origin?.Source == SessionSource.Schedule,
-            IsUnattended: request.Origin?.Source is SessionSource.Schedule or SessionSource.Hook
+            IsUnattended: request.Origin?.Source is SessionSource.Schedule or SessionSource.Hook,
+            IsPreapproved: request.IsPreapproved
         );
         // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
         var canCachePlan = !secondEvaluator.IsConfigured && SecretInputDetector.ListSealedInputs(entry.Runbook.Inputs).IsEmpty
@@ -216,7 +219,7 @@ internal sealed partial class SessionPlanner(
         if (request.Command is not null)
             compiled = await CompleteCommandAsync(compileRequest, compiled, request);
         var approvers = await access.FilterApproversAsync(tenant, subjects.GetSubjects(tenant), compiled.Plan);
-        var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, approvers);
+        var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, approvers) with { IsPreapproved = request.IsPreapproved };
         if (canCacheReply) plans.AddReply(key, reply);
         return reply;
     }
@@ -277,7 +280,7 @@ internal sealed partial class SessionPlanner(
             IsUnattended = key.IsUnattended,
             SkippedHosts = request.SkippedHosts,
             IsForFutureRuns = request.IsForFutureRuns,
-            InfersRollbacks = request.Command is not null || entry.IsMarkdown,
+            IsPreapproved = request.IsPreapproved,
             ReadGrants = await PreviewGrantReader.ListAsync(grants, request, entry.Runbook, policyData, time.GetUtcNow()),
             HasExternalPolicy = secondEvaluator.IsConfigured,
             InspectsChanges = !request.Shadow,

@@ -47,8 +47,8 @@ internal sealed class PreviewDriftChecker(StepExecution step, StepOutputPump pum
         if (IsApproved(host, current))
             return null;
 
-        if (planned.HostChange is { Probe: not null } change)
-            return CreateListDrift(change) with { ReusedLogin = current.ReusedLogin };
+        if (planned.HostChange is { Probe: not null })
+            return CreateListDrift(planned) with { ReusedLogin = current.ReusedLogin };
 
         await pump.WriteStatusAsync($"what would change now{(host is null ? "" : " on " + host)}:\n{current.StdoutTail.TrimEnd('\n')}\n");
         if (_preview!.IsAuto)
@@ -91,9 +91,10 @@ internal sealed class PreviewDriftChecker(StepExecution step, StepOutputPump pum
         return values.First(v => v.Name == _preview!.Found).Value;
     }
 
-    private static StepExecutionResult CreateListDrift(PlannedHostChange change)
+    private static StepExecutionResult CreateListDrift(PlannedStep planned)
     {
-        var remedy = change.IsDiffOptional ? "use `cavra do --no-diff`" : "remove the step's preview";
+        var isTyped = planned is { HostChange.IsDiffOptional: true, Inspection: not { OnlyWarns: true } };
+        var remedy = isTyped ? "use `cavra do --no-diff`" : "give the step `preview: none`";
         return StepExecutionResult.CreateNotRun(
             StepReason.DigestMismatch, $"not started, because its list has changed and needs a new approval. If it keeps changing, {remedy}");
     }

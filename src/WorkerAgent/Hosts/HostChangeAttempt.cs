@@ -35,9 +35,12 @@ internal sealed class HostChangeAttempt
     internal HealthChecker? HealthChecker { get; init; }
 
     /// <summary>Why the host refuses an undo that the step can do without, or null.</summary>
-    private string? UndoObstacle => _step.Planned!.HostChange!.IsUndoOptional && _saved is not null && UndoChecker.IsRefusal(_saved)
+    private string? UndoObstacle => _step.Planned!.HostChange!.IsUndoOptional && _saved is not null && IsRefusal(_saved)
         ? UndoChecker.DescribeObstacle(_saved, _client.Invocation)
         : null;
+
+    /// <summary>Whether saving only offers an undo. It then adds no check, and so no failure or rollback.</summary>
+    private bool IsOnlyOffered => _step.Planned is { OfferedUndo: not null } planned && !HostChangeItems.HasRequiredDiff(planned);
 
     /// <summary>No rollback restores a path in another user's directory, so it is not saved if the inspection has promised one.</summary>
     private bool SavesShared =>
@@ -50,6 +53,12 @@ internal sealed class HostChangeAttempt
     internal async Task<StepExecutionResult> RunAsync(
         Func<Task<StepExecutionResult>> runCommand, Func<Task<StepExecutionResult>> runUnsaved, CancellationToken cancellationToken)
     {
+        if (IsOnlyOffered && FindUnplannedTarget() is not null)
+        {
+            var held = StepExecutionResult.CreateNotRun(StepReason.ExpectationFailed, "not started");
+            return await HandleObstacleAsync("the values of earlier steps have changed its paths", held, runUnsaved);
+        }
+
         await using var saveCall = _hints.ShouldQuiesce || _step.Planned!.Guard is not null ? null : _client.CreateSaveCall(SaveHints);
         _saveCall = saveCall;
         if (await SaveAsync(cancellationToken) is { } refusal)
@@ -89,6 +98,12 @@ internal sealed class HostChangeAttempt
         var isUnchanged = !recorded.HasFailed && recorded.Has("unchanged") && !_step.Planned!.HostChange!.IsPartial;
         foreach (var service in recorded.GetLines("stopped"))
             await _client.WriteAsync($"Warning: {service[0]} did not stay up after it was started.\n");
+        if (IsOnlyOffered && !_saved!.Has("offered"))
+        {
+            var isUnrecorded = recorded.HasFailed && result.Outcome != StepOutcome.NotRun;
+            return result with { IsUnchanged = isUnchanged && HostChangeObserver.HasFailedByItself(result), IsUndoRefused = isUnrecorded };
+        }
+
         if (result.Outcome == StepOutcome.Succeeded && recorded.GetValue("unmerged") is { } tree)
             result = Fail(result, StepReason.ExpectationFailed, $"git left conflict markers in some files of {tree}");
         result = await ReportOutageAsync(result, recorded);
@@ -149,6 +164,10 @@ internal sealed class HostChangeAttempt
             return result;
         return result with { IsUndoRefused = true, UndoObstacle = isInspected ? obstacle : null };
     }
+
+    /// <summary>A host on which the script itself fails, as with a restricted shell, can still run a step that needs no copies.</summary>
+    private bool IsRefusal(HostReport saved) =>
+        UndoChecker.IsRefusal(saved) || (IsOnlyOffered && saved is { HasFailed: true, Result.Reason: StepReason.ExitCode });
 
     private string DescribeOutcome(StepExecutionResult result)
     {

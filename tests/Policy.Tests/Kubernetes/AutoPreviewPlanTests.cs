@@ -56,7 +56,7 @@ public sealed class AutoPreviewPlanTests
 
     [Theory]
     [InlineData("preview: auto", "Kubernetes cluster")]
-    [InlineData("cluster: eu, preview: yes please", "auto, or a mapping")]
+    [InlineData("cluster: eu, preview: yes please", "auto, none, or a mapping")]
     [InlineData("cluster: eu, preview: auto, terminal: main", "shares shell variables")]
     public void Load_InvalidUse_IsExplained(string fields, string expected) =>
         RunbookLoader.Load("runbook_id: rb-test\ntitle: Test\n" + CreateStep(Scale + " && true", fields)).Problems

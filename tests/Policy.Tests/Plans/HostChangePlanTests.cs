@@ -4,6 +4,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Runbooks.Loading;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers;
@@ -131,9 +132,9 @@ public sealed partial class HostChangePlanTests
         Compile(FormatStep("touch /srv/a", fields), infers: true).Plan!.Digest.ShouldBe(Compile(FormatStep("touch /srv/a", fields)).Plan!.Digest);
 
     [Fact]
-    public void Compile_YamlStepWithoutRealRollback_SuggestsAuto()
+    public void Compile_YamlStepWithoutRealRollback_GetsAutoOrASuggestion()
     {
-        Compile(FormatStep("touch /srv/a")).Problems.Single().Detail.ShouldContain("rollback: auto");
+        Compile(FormatStep("touch /srv/a")).Plan!.Steps[0].Rollback.ShouldNotBeNull().Automatic.ShouldBeTrue();
         Compile(FormatStep("touch /srv/a", "rollback: {command: ['true']}")).Warnings.Single().ShouldContain("rollback: auto");
     }
 
@@ -179,7 +180,7 @@ public sealed partial class HostChangePlanTests
     [Theory]
     [InlineData("sudo sh -c 'du -sh /var/log/* | sort -h'", true)]
     [InlineData("sudo bash -c 'cd /root; ls'", true)]
-    [InlineData("sudo sh -c 'rm /var/log/*.gz'", false)]
+    [InlineData("sudo sh -c 'gzip /var/log/*.1'", false)]
     public void Compile_ShellStartedBySudo_SuggestsBecomeForReads(string command, bool isSuggested) =>
         Compile(FormatStep(command)).Problems[0].Detail.Contains("become: USER", StringComparison.Ordinal).ShouldBe(isSuggested);
 
@@ -218,9 +219,8 @@ public sealed partial class HostChangePlanTests
         };
         return PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard) with
         {
-            Runbook = loaded.Runbook!,
+            Runbook = loaded.Runbook! with { Intent = infers ? RunIntent.ForMarkdown : RunIntent.AsWritten },
             Policy = Team,
-            InfersRollbacks = infers,
             Inventory = TargetInventory.From(new Dictionary<string, InventoryHost> { ["web"] = host }),
         };
     }

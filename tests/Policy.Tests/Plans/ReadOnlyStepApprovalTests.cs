@@ -56,9 +56,9 @@ public sealed class ReadOnlyStepApprovalTests
     [InlineData("[service, web, status]", "become: root", null)]
     [InlineData("[sudo, service, web, status]", "", null)]
     [InlineData("\"sudo -n df -h | sort\"", "shell: true", null)]
-    [InlineData("[service, web, restart]", "become: root", "rollback_required")]
-    [InlineData("\"sudo df -h > /etc/motd\"", "shell: true\nbecome: root", "rollback_required")]
-    [InlineData("[sudo, service, web, restart]", "", "rollback_required")]
+    [InlineData("[gzip, /srv/a]", "become: root", "rollback_required")]
+    [InlineData("\"sudo df -h > /etc/motd; gzip /srv/a\"", "shell: true\nbecome: root", "rollback_required")]
+    [InlineData("[sudo, gzip, /srv/a]", "", "rollback_required")]
     [InlineData("[service, web, status]", "become: root\ndestructive: true", "rollback_required")]
     public void Compile_ReadAsRootInProd_RequiresApprovalButNoRollback(string command, string step, string? problem)
     {

@@ -3,6 +3,7 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
@@ -86,11 +87,12 @@ public sealed class RowPreviewPlanTests
     private static CompiledPlan Compile(string sql, string fields = Auto, string policy = Team, bool isCommand = false)
     {
         var body = $"database: shop\nsteps: [{{name: S, sql: {JsonSerializer.Serialize(sql)}, {fields}}}]";
-        return PlanCompiler.Compile(KubePlanFixture.CreateRequest(body, EnvironmentProfile.ProdStandard) with
+        var request = KubePlanFixture.CreateRequest(body, EnvironmentProfile.ProdStandard);
+        return PlanCompiler.Compile(request with
         {
             Policy = PolicyData.Load(policy, out var problems).ShouldNotBeNull(string.Concat(problems)),
             Inventory = TargetInventory.From(Databases.ToImmutableDictionary(database => database.Name)),
-            InfersRollbacks = isCommand,
+            Runbook = request.Runbook with { Intent = isCommand ? RunIntent.ForMarkdown : RunIntent.AsWritten },
         });
     }
 }

@@ -92,13 +92,13 @@ public sealed class StepEffectTests
     }
 
     [Theory]
-    [InlineData("command", true)]
-    [InlineData("rb-test", false)]
-    public void QueryUnderSudo_Planned_IsRestrictedAndUnlockedOnlyAdHoc(string runbookId, bool isRead)
+    [InlineData(true)]
+    [InlineData(false)]
+    public void QueryUnderSudo_Planned_IsRestrictedAndUnlockedOnlyAdHoc(bool isRead)
     {
         var request = CreateRequest("", "  - {hosts: web-1, command: sudo -u postgres psql -c 'select 1'}");
 
-        var step = CompileWithRequirements(request with { Runbook = request.Runbook with { RunbookId = runbookId } }).Plan!.Steps[0];
+        var step = CompileWithRequirements(request with { Runbook = request.Runbook with { Intent = new() { IsAwaited = isRead } } }).Plan!.Steps[0];
 
         (step.EnforceReadOnly, step.Locks.IsEmpty).ShouldBe((isRead, isRead));
     }

@@ -3,6 +3,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Runbooks.Loading;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
@@ -61,10 +62,9 @@ public sealed class UnsafeRollbackTests
         };
         return PlanCompiler.Compile(PlanFixture.CreateRequest(EnvironmentProfile.ProdStandard) with
         {
-            Runbook = loaded.Runbook!,
+            Runbook = loaded.Runbook! with { Intent = RunIntent.ForMarkdown },
             Policy = PolicyData.Load($"preset: {preset}", out _)!,
             PredatesV1 = predatesV1,
-            InfersRollbacks = true,
             Inventory = TargetInventory.From(new Dictionary<string, InventoryHost> { ["web"] = host }),
         });
     }

@@ -168,7 +168,6 @@ public sealed class AdHocChangeTests
         {
             Runbook = AdHocRunbookBuilder.BuildRunbook(command with { Hosts = command.Cluster is null ? ["web-1"] : [] }, out _)!,
             Policy = policy,
-            InfersRollbacks = true,
         };
 
     /// <summary>Returns the error code or the approvals, and checks that a worker without a policy file accepts the plan.</summary>

@@ -83,7 +83,6 @@ public sealed class HostProbePlanTests
         {
             Runbook = AdHocRunbookBuilder.BuildRunbook(commands[0] with { Then = commands[1..] }, out _)!,
             Policy = policy,
-            InfersRollbacks = true,
         };
     }
 }

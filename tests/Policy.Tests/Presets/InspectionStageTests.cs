@@ -14,12 +14,13 @@ namespace Cavra.Actors.Presets;
 public sealed class InspectionStageTests
 {
     private const string Edit = "{hosts: web-1, command: sed -i s/a/b/ /srv/a.conf, irreversible: true}";
+    private const string EditEach = "{hosts: web-1, for_each: [a, b], command: 'sed -i s/a/b/ /srv/{{item}}.conf', irreversible: true}";
     private const string Scale = "{cluster: prod-eu, command: kubectl scale deployment web --replicas=3, irreversible: true}";
     private const string Update = "{database: shop, sql: UPDATE orders SET n = 1 WHERE id = 2, irreversible: true}";
     private const string Alter = "{database: shop, sql: ALTER TABLE orders ADD n int, irreversible: true}";
 
     [Theory]
-    [InlineData(Edit, "cat /srv/a.conf")]
+    [InlineData(EditEach, "cat /srv/a.conf /srv/b.conf")]
     [InlineData(Scale, "kubectl scale deployment web --replicas=3")]
     [InlineData(Update, @"\check")]
     public void RunbookStep_GetsAnEstimate_AndKeepsItsPlan(string step, string read)
@@ -57,8 +58,6 @@ public sealed class InspectionStageTests
     }
 
     [Theory]
-    [InlineData("{hosts: web-1, command: /srv/prepare, irreversible: true}", Edit, false)]
-    [InlineData("{hosts: web-2, command: /srv/prepare, irreversible: true}", Edit, true)]
     [InlineData(Scale, Scale, false)]
     [InlineData("{cluster: prod-eu, command: kubectl scale deployment api --replicas=1, irreversible: true}", Scale, true)]
     [InlineData(Alter, Update, false)]
@@ -71,7 +70,7 @@ public sealed class InspectionStageTests
     {
         var compiled = Compile(CreateRequest("{hosts: web-1, command: sed -i s/a/b/ /home/deploy/.pgpass, irreversible: true}"));
 
-        compiled.Estimates.ShouldHaveSingleItem().Inspection.Items.ShouldBeEmpty();
+        compiled.Plan!.Steps[0].Inspection.ShouldNotBeNull().Items.ShouldBeEmpty();
     }
 
     [Fact]
@@ -83,8 +82,8 @@ public sealed class InspectionStageTests
         var actor = new Actor { Subject = "ada", Tenant = new("demo"), Roles = ["operator"] };
         var change = ChangeRequest.ForNewSession(actor, "INC-1", DateTimeOffset.UnixEpoch, request, compiled.Plan!);
 
-        compiled.Estimates.ShouldNotBeEmpty();
-        PlanRequirementApplier.Apply(request, compiled, change, emergencyReason: null).Estimates.ShouldBeEmpty();
+        compiled.Plan!.Steps[0].InspectsItself.ShouldBeTrue();
+        PlanRequirementApplier.Apply(request, compiled, change, emergencyReason: null).Plan!.Steps[0].InspectsItself.ShouldBeFalse();
     }
 
     [Theory]
@@ -93,7 +92,7 @@ public sealed class InspectionStageTests
     public async Task ExternalEngine_DecidesOnTheReadsOfACommand_InTheSameQuery(string deniedProgram, bool showsDiff)
     {
         var command = new AdHocCommand("sed -i s/a/b/ /srv/a.conf") { Hosts = ["web-1"] };
-        var request = CreateRequest(Edit) with { Runbook = AdHocRunbookBuilder.BuildRunbook(command, out _)!, InfersRollbacks = true };
+        var request = CreateRequest(Edit) with { Runbook = AdHocRunbookBuilder.BuildRunbook(command, out _)! };
         var engine = new EngineStandIn(deniedProgram);
 
         var decisions = await ExternalPolicyDecisions.QueryEngineAsync(

@@ -84,7 +84,7 @@ public sealed class LockoutGuardPlanTests
         var part = new UndoPart(new(new(1), "1-1", [1], [1]), ["web-1"], steps) { IsWritten = rollback != "auto" };
         var undo = UndoRunbookBuilder.BuildRunbook(new("edit", [part], []), TargetEnvironment.Prod);
 
-        var plan = TeamPlanFixture.Compile(request with { Runbook = undo, InfersRollbacks = false });
+        var plan = TeamPlanFixture.Compile(request with { Runbook = undo });
 
         (plan.Steps[^1].Guard is not null, HasWarning(plan)).ShouldBe((isGuarded, !isGuarded));
     }
@@ -106,7 +106,6 @@ public sealed class LockoutGuardPlanTests
             Runbook = AdHocRunbookBuilder.BuildRunbook(command, out _)!,
             Inventory = request.Inventory.With(
                 request.Inventory.Get<InventoryHost>().ToDictionary(host => host.Key, host => host.Value with { User = "deploy" })),
-            InfersRollbacks = true,
             ApproveOnce = true,
         };
     }

@@ -108,7 +108,6 @@ public sealed class NamedScriptPlanTests
         var request = TeamPlanFixture.CreateRequest(["{hosts: web-1, command: uptime}"]) with
         {
             Runbook = AdHocRunbookBuilder.BuildRunbook(command, out _)!,
-            InfersRollbacks = true,
             InspectsChanges = true,
         };
         return PlanCompiler.Compile(request).Plan!.Steps[^1];

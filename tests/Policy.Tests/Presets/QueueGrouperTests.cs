@@ -33,7 +33,7 @@ public sealed class QueueGrouperTests
     private static SessionPlan Compile(AdHocCommand[] lines)
     {
         var runbook = AdHocRunbookBuilder.BuildRunbook(lines[0] with { Then = [.. lines[1..]] }, out _)!;
-        var request = TeamPlanFixture.CreateRequest(["{command: ls}"]) with { ApproveOnce = true, InfersRollbacks = true };
+        var request = TeamPlanFixture.CreateRequest(["{command: ls}"]) with { ApproveOnce = true };
         return TeamPlanFixture.Compile(request with { Runbook = runbook, IsHostByHost = true });
     }
 }

@@ -57,8 +57,8 @@ public sealed class RunbookFlowPlanTests
 
         foreach (var compiled in variants.Select(PlanCompiler.Compile))
         {
-            compiled.Problems.ShouldNotBeEmpty();
-            compiled.Plan!.Steps[0].OnFailure.ShouldBe(OnFailure.Pause);
+            compiled.Plan!.Steps[0].Rollback.ShouldNotBeNull().Automatic.ShouldBeTrue();
+            compiled.Plan.Steps[0].OnFailure.ShouldBe(OnFailure.Rollback);
         }
     }
 

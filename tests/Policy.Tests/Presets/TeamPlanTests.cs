@@ -32,7 +32,7 @@ public sealed class TeamPlanTests
     [Fact]
     public void Compile_MissingRollbackAfterAHiddenPreview_NamesTheStep()
     {
-        var request = CreateRequest([ScaleWeb, "{name: Restart, command: [systemctl, restart, nginx], hosts: web-1}"]);
+        var request = CreateRequest([ScaleWeb, "{name: Restart, command: [/srv/restart], hosts: web-1}"]);
 
         var refusal = PlanCompiler.Compile(request).Problems.ShouldHaveSingleItem();
 
@@ -134,7 +134,7 @@ public sealed class TeamPlanTests
     [InlineData("zfs snapshot a@b", "irreversible: true", "settings: {unknown_programs: deny}", "policy_denied")]
     [InlineData("perl -e 1", "irreversible: true", "settings: {unanalyzable_code: deny}", "policy_denied")]
     [InlineData("eval a", "irreversible: true", "rules: [{id: a, effect: deny, reason: R., opaque: [hidden-script]}]", "policy_denied")]
-    [InlineData("systemctl restart nginx", "hosts: web-1", "", "rollback_required")]
+    [InlineData("gzip /srv/a", "hosts: web-1", "", "rollback_required")]
     public void Compile_StepThatTeamDoesNotAllow_IsRefused(string script, string fields, string additions, string code) =>
         PlanCompiler.Compile(CreateRequest([FormatScriptStep(script, fields)]) with { Policy = LoadPolicy(additions) })
             .Problems[0].Code.ShouldBe(code);

@@ -24,7 +24,7 @@ public sealed partial class HostApprovalSystemTests
         const string ListFiles = "cd /srv/seen; find . -type f -exec sha256sum {} + | sort";
         var expected = await Site.RunOnWebAsync($"({InspectedFiles}); {command.Replace("sudo ", "", StringComparison.Ordinal)} >/dev/null; {ListFiles}");
         var effects = new HashSet<string>();
-        // In another user's directory, only a typed command has an undo.
+        // In another user's directory, `rollback: auto` is refused.
         var isRunbookIrreversible = reversal == "none" || command.Contains("/app/", StringComparison.Ordinal);
         var table = new CallerTable(Site.Installation, Site.Client, "hosts", "web-1")
         {
@@ -49,12 +49,12 @@ public sealed partial class HostApprovalSystemTests
     }
 
     [Theory]
-    [InlineData("sudo sed -i s/old/new/ /srv/seen/a.conf", true)]
-    [InlineData("sudo sed -i s/old/new/ /srv/seen/a.conf && sudo sync", null)]
-    public async Task Estimate_OfARunbookStep_IsCompleteOnlyIfItCoversTheWholeCommand(string command, bool? isComplete)
+    [InlineData("sudo sed -i s/old/new/ /srv/seen/{{item}}.conf", true)]
+    [InlineData("sudo sed -i s/old/new/ /srv/seen/{{item}}.conf && sudo sync", null)]
+    public async Task Estimate_OfALoop_IsCompleteOnlyIfItCoversTheWholeCommand(string command, bool? isComplete)
     {
         await Site.RunOnWebAsync(InspectedFiles);
-        var table = new CallerTable(Site.Installation, Site.Client, "hosts", "web-1") { RunbookRollback = "irreversible: true" };
+        var table = new CallerTable(Site.Installation, Site.Client, "hosts", "web-1") { RunbookRollback = "irreversible: true, for_each: [a]" };
 
         var (_, request, _) = await table.RunAsync("runbook", command);
 
@@ -115,25 +115,6 @@ public sealed partial class HostApprovalSystemTests
         }
 
         (await Site.RunOnWebAsync("cat /srv/seen/a.conf")).ShouldBe(content.Replace("new", "old", StringComparison.Ordinal));
-    }
-
-    [Theory]
-    [InlineData("signed", "sed -i s/old/new/ /srv/seen/a.conf", "+mode=new")]
-    [NightlyData("web-1", "find /srv/seen -name '*.log' -size +1M -delete", "big.log")]
-    public async Task Estimate_RunbookStep_InformsWithoutBindingTheStep(string host, string command, string shown)
-    {
-        await Site.RunOnWebAsync(InspectedFiles + "; chown -R deploy .");
-        var run = await Site.StartAsync($"hosts: {host}\nsteps: [{{command: \"{command}\", irreversible: true}}]");
-        await Site.WaitForAsync(run, "waiting_for_approval");
-
-        var review = await Site.RunCliAsync("approvals", $"{run}");
-
-        review.ShouldContain("Estimate");
-        review.ShouldContain(shown);
-        (await Site.RunOnWebAsync("cd /srv/seen; cat a.conf; ls big.log")).ShouldBe("mode=old\nbig.log");
-        await Site.RunOnWebAsync("cd /srv/seen; echo other=old >>a.conf; cp big.log later.log");
-        (await Site.ApproveAsync(run, "completed"))["steps"]!.AsArray().Count.ShouldBe(1);
-        (await Site.RunOnWebAsync("cd /srv/seen; grep -q other=new a.conf || test ! -e later.log; echo $?")).ShouldBe("0");
     }
 
     /// <summary>Both hosts are one machine, so they share all storage.</summary>

@@ -89,9 +89,7 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     [InlineData("rm @/d/* && touch @/next", 2, "rm d/a", false)]
     [InlineData("cp -r @/d @/out", 3, "touch d/c", false)]
     [InlineData("cp -r @/d/. @", 3, "touch d/a.tgz", true)]
-    [InlineData("sudo truncate -s 0 @/d/*", 2, "ln -sf ../a.tgz d/a", true)]
-    [InlineData("find @/d -type f -exec chmod 600 {} +", 2, "mv d/a d/a.1; touch d/a", true)]
-    [InlineData("cd @; mv d/* out/", 2, "rmdir out; ln -s /tmp out", true)]
+    [InlineData("cp @/d/* @/out", 2, "touch d/c", true)]
     [InlineData("tar xzf @/a.tgz -C @/out", 3, "true", false)]
     [InlineData("tar xzf @/a.tgz -C @/out", 3, "echo other >d/a; tar czf a.tgz d", true)]
     public async Task OtherCommand_StartsOnlyIfItsListIsUnchanged(string command, int count, string change, bool isRefused)
@@ -101,6 +99,25 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
         await rig.ShellAsync(change);
 
         (await rig.RunAsync(2)).Reason.ShouldBe(isRefused ? StepReason.DigestMismatch : null, rig.Output);
+    }
+
+    [SshHostsTheory]
+    [InlineData("gzip @/d/*", "rm d/a; touch d/c", "ls d", "b.gz c")]
+    [InlineData("sudo truncate -s 0 @/d/*", "echo kept >k; ln -sf ../k d/a", "cat k d/b", "kept")]
+    [InlineData("sudo sh -c 'cd @/d && chmod 600 *'", "touch d/c", "find d -perm 600 | sort", "d/a d/b")]
+    [InlineData("sudo chmod -R 700 @/d/*", "mkdir -m 755 d/c", "find d/* -perm 700 | sort", "d/a d/b")]
+    [InlineData("find @/d -type f -exec chmod 600 {} +", "mv d/a d/c; touch d/a", "find d -perm 600", "d/b")]
+    [InlineData("cd @; mv d/* out/", "touch d/c", "ls d", "c")]
+    [InlineData("cd @; mv d/* out/", "mv out other; ln -s other out", "ls d", "a b")]
+    public async Task PerFileCommand_ListHasChanged_ActsOnTheListedFilesAndReportsTheRest(string command, string change, string query, string state)
+    {
+        await using var rig = await PreviewAsync("mkdir d out; echo a >d/a; echo b >d/b", command);
+        await rig.ShellAsync(change);
+
+        (await rig.RunAsync(2)).Outcome.ShouldBe(StepOutcome.Succeeded, rig.Output);
+
+        rig.Output.ShouldContain("skipped");
+        (await rig.ShellAsync(query)).ReplaceLineEndings(" ").Trim().ShouldBe(state);
     }
 
     [SshHostsTheory]

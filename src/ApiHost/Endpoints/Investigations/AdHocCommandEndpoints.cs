@@ -177,7 +177,7 @@ internal sealed partial class AdHocCommandEndpoints(
             Shell = ShellLineReader.Read(body),
         };
         command = LimitLength(body, command);
-        var infersRollback = body.Flag("infer_rollback", "Without 'rollback', save what the command changes on hosts in every environment, and not only in prod. Default: true with 'shell'")
+        var infersRollback = body.Flag("infer_rollback", "Without 'rollback', roll back a failed change on hosts in every environment, and not only in prod. Default: true with 'shell'")
             ?? command is { Shell: not null, NoRollback: null };
         command = command with { IsRollbackDefault = infersRollback && command.Rollback is null };
         command = FileEditReader.ReadInto(InteractiveCommandRules.AddConfirmations(command), body);

@@ -86,6 +86,9 @@ public sealed record GrantMatch(string GrantId, string? Problem)
 
     /// <summary>The selected hosts that the grant does not cover. Another run asks for them.</summary>
     [Id(562), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> DeferredHosts { get; init; }
+
+    /// <summary>The run's targets as a covered run would use them, if its previews and saved copies need other logins.</summary>
+    [Id(1400), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<GrantTarget> Targets { get; init; }
 }
 
 /// <summary>How a standing approval can spare a schedule or webhook its wait for approval.</summary>

@@ -60,6 +60,9 @@ public sealed record PlannedInspection
     /// <summary>The namespace whose pods the command enters. The permission for that is checked before any approval request.</summary>
     [Id(784), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? EnteredNamespace { get; init; }
 
+    /// <summary>Whether a target's objection is a warning for approvers, and does not fail the step before the approval. Default: false.</summary>
+    [Id(1400), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool OnlyWarns { get; init; }
+
     /// <summary>Whether the command starts only if its scripts are the inspected ones.</summary>
     [JsonIgnore] public bool BindsScripts => !Scripts.IsDefault && Scripts.Any(script => script.Doubt is null);
 

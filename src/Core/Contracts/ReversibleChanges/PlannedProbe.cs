@@ -27,6 +27,6 @@ public sealed record PlannedProbe
     /// <summary>Whether the command has calls of <c>docker</c> with a list.</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool ListsContainers { get; init; }
 
-    /// <summary>The extra programs that have a list: 11 for git checkouts, and 12 also for git resets.</summary>
+    /// <summary>The extra lists: 11 for git checkouts, 12 also for git resets, and 13 also limits per-file commands.</summary>
     [Id(793), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public int Level { get; init; }
 }

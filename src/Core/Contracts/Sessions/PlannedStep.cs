@@ -208,6 +208,12 @@ public sealed partial record PlannedStep
     /// <summary>The undo that a requester can ask for although the step has no rollback. It is not part of the step's digest.</summary>
     [Id(780), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public OfferedUndo? OfferedUndo { get; init; }
 
+    /// <summary>Whether the step's target saves what it changes, for a rollback or only for an undo.</summary>
+    [JsonIgnore] public bool SavesChanges => Rollback is { Automatic: true } || OfferedUndo is not null;
+
+    /// <summary>Whether the step's author declined its preview. Default: false.</summary>
+    [Id(1400), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool DeclinesPreview { get; init; }
+
     /// <summary>Whether the step previews, saves or restores rows in its database.</summary>
     [JsonIgnore]
     public bool CapturesRows => Database is not null && (IsDryRun || Preview is { IsAuto: true } || Rollback is { Automatic: true });

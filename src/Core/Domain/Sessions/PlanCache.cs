@@ -57,5 +57,6 @@ internal readonly record struct PlanReplyCacheKey(
     long DirectoryVersion,
     bool IsSigned,
     bool IsScheduled,
-    bool IsUnattended = false
+    bool IsUnattended = false,
+    bool IsPreapproved = false
 );

@@ -74,7 +74,7 @@ public static class HostChangeScript
     /// <summary>Returns whether the step's command runs without saved copies. An optional diff must not add the limits of saving.</summary>
     public static bool SavesNothing(PlannedStep step) =>
         step is { HostChange: null }
-            or { AppliedChange: { IsDiffOptional: true } or { Probe: not null }, Rollback: not { Automatic: true } };
+            or { AppliedChange: { IsDiffOptional: true } or { Probe: not null }, SavesChanges: false };
 
     /// <summary>Returns whether the text can be part of a path on a host.</summary>
     public static bool IsValidRunKey(string text) => text.Length is > 0 and <= 64 && text.All(c => char.IsAsciiDigit(c) || c == '-');
@@ -106,8 +106,10 @@ public static class HostChangeScript
             options += "frees_logs=yes\n";
         if (CanSaveShared(step))
             options += "can_save_shared=yes\n";
-        if (step is { Inspection: not null, Guard: null, OnUnhealthy: null })
+        if (step is { Inspection.OnlyWarns: false, Guard: null, OnUnhealthy: null, OfferedUndo: null })
             options += "watches_services=yes\n";
+        if (step.OfferedUndo is not null)
+            options += "defers_health=yes\n";
         return options;
     }
 
@@ -150,7 +152,7 @@ public static class HostChangeScript
         var directory = $"{step.Undo?.RunKey ?? runKey}-{host.Name}";
         var script = string.Create(CultureInfo.InvariantCulture, $$"""
             run_key={{ShellQuoting.QuoteAlways(directory)}} step={{step.Number}} requests='{{requests}}'
-            lifetime={{change.LifetimeSeconds}} max_bytes={{HostPaths.MaxSavedBytes}} automatic={{(step.Rollback is { Automatic: true } ? "yes" : "no")}}
+            lifetime={{change.LifetimeSeconds}} max_bytes={{HostPaths.MaxSavedBytes}} automatic={{(step.SavesChanges ? "yes" : "no")}}
             {{functions}}{{FormatOtherRuns(step.Undo, host)}}{{FormatItems(step, host)}}
             {{health}}main
             say end

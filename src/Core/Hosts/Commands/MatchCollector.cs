@@ -134,6 +134,9 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
         };
         if (call.IsDisturbed || call is { Enforcement: MatchEnforcement.Limited, Site.Start: null })
             call = call with { Enforcement = MatchEnforcement.Estimate };
+        var canLimitFiles = !isInner && programs >= ProgramSet.PerFile;
+        if (canLimitFiles && call is { Enforcement: MatchEnforcement.Compared, Site.Start: not null, PerFile: { } perFile })
+            call = perFile.Limit(call);
         _calls.Add(call);
     }
 

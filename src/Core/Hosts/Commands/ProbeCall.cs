@@ -85,6 +85,9 @@ public sealed record ProbeCall(
     /// <summary>The value of <c>$mode</c> in the script.</summary>
     internal string? Mode { get; init; }
 
+    /// <summary>Set if a compared call could run on some of its matches instead.</summary>
+    internal PerFileCommand? PerFile { get; init; }
+
     /// <summary>The name of a script that <see cref="Script"/> needs, or null.</summary>
     internal string? SharedScript { get; init; }
 

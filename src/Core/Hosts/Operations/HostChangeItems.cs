@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -56,23 +57,47 @@ public static class HostChangeItems
         change.Items.Where(item => item is { Action: HostChangeItem.Service, Name: not "daemon-reload" });
 
     /// <summary>Returns whether the step has an optional undo that no host has checked, and of which approvers are warned.</summary>
-    public static bool IsUndoUnchecked(PlannedStep step) => step is { HostChange.IsUndoOptional: true, Preview: null }
-        && step is { Inspection: null } or { Inspection.ChecksUndo: false, HostChange.IsExpandedOnHost: true };
+    public static bool IsUndoUnchecked(PlannedStep step) => step switch
+    {
+        { HostChange: not { IsUndoOptional: true } } or { Inspection.ChecksUndo: true } => false,
+        { OfferedUndo: not null } => !HasRequiredDiff(step),
+        _ => step is { Preview: null } and ({ Inspection: null } or { HostChange.IsExpandedOnHost: true }),
+    };
+
+    /// <summary>Returns whether the step starts only if hosts can save it, because its author has asked for a verified diff.</summary>
+    public static bool HasRequiredDiff(PlannedStep step) => step is { Preview.IsAuto: true, HostChange: { Probe: null, IsDiffOptional: false } };
+
+    /// <summary>Returns whether an offered undo can lack a file that arrives between the saving and a command that is held to no list.</summary>
+    public static bool MayMissLateFiles(PlannedStep step)
+    {
+        if (step is not { OfferedUndo: not null, HostChange: { IsExpandedOnHost: true } change })
+            return false;
+        if (!change.Items.Any(item => item.IsChangedPath && PathPatternReader.HasWildcard(item.Target + item.Source)))
+            return false;
+        if (change.Probe is not { } probe)
+            return step.Inspection is not { IsBinding: true };
+        var command = HostCommandAnalyzer.ReadMatches(probe);
+        return !probe.EstimatedCalls.IsEmpty || command.Calls.Any(call => call.Enforcement == MatchEnforcement.Estimate);
+    }
 
     /// <summary>Tells approvers what a step's automatic rollback covers.</summary>
     internal static ImmutableArray<string> Describe(PlannedStep step)
     {
-        if (step is not { HostChange: { } change, Rollback.Automatic: true })
+        if (step is not { HostChange: { } change, SavesChanges: true })
             return [];
         return
         [
             .. change.Items.Where(item => item.IsChangedPath).SelectMany(ExpandedChangeItems.Describe).Distinct(StringComparer.Ordinal),
             .. ListServices(change).Select(DescribeService).Distinct(StringComparer.Ordinal),
-            .. step.Rollback.IsOnlyOffered ? ["Only a requested undo restores these."] : Array.Empty<string>(),
+            .. IsOnlyOffered(step) ? ["Only a requested undo restores these."] : Array.Empty<string>(),
             .. change.IsPartial ? ["Only these are restored. Any other effect of the step remains."] : Array.Empty<string>(),
             .. IsUndoUnchecked(step) ? ["If a host cannot save these, the command runs there without an undo."] : Array.Empty<string>(),
+            .. MayMissLateFiles(step) ? ["A file that appears while the command starts is not saved."] : Array.Empty<string>(),
         ];
     }
+
+    private static bool IsOnlyOffered(PlannedStep step) =>
+        step is { Rollback.IsOnlyOffered: true } or { OfferedUndo: not null, HostChange: not null };
 
     private static string DescribeService(HostChangeItem item) => item switch
     {
@@ -93,7 +118,7 @@ public static class HostChangeItems
         .. step.HostChange is { IsExpandedOnHost: true } ? ["expanded on host"] : Array.Empty<string>(),
         .. step.HostChange is { IsUndoOptional: true } ? ["optional undo"] : Array.Empty<string>(),
         .. step.HostChange is { Level: > 0 and var level } ? [FormattableString.Invariant($"host-programs-{level}")] : Array.Empty<string>(),
-        .. step.Rollback is { IsOnlyOffered: true } ? ["only offered"] : Array.Empty<string>(),
+        .. IsOnlyOffered(step) ? ["only offered"] : Array.Empty<string>(),
         .. (step.Undo?.ListRuns() ?? []).Select(run => $"undo {run.Format()}"),
         .. step.Undo is { Assumed.IsDefault: false } ? step.Undo.Assumed.Select(run => $"after {run.Format()}") : [],
         .. step.Undo is { Restarts.IsDefault: false } ? step.Undo.Restarts.Select(item => $"repeat {item.Name} {item.Target}") : [],

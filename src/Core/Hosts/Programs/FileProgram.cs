@@ -36,7 +36,8 @@ internal abstract class FileProgram(Dictionary<string, OptionTable> tables) : IH
     {
         if (!call.IsPlain || ParseForMatches(call) is not { Operands: [_, ..] } arguments)
             return null;
-        return ReadMatches(call.Program, arguments);
+        var listing = ReadMatches(call.Program, arguments);
+        return listing is null ? null : listing with { PerFile = PerFileCommand.FromCall(call, ListSeparatePaths(call.Program, listing)) };
     }
 
     public virtual ProgramArguments? ParseForMatches(ProgramCall call) => tables[call.Program].ParseForMatches(call.Arguments);
@@ -57,6 +58,16 @@ internal abstract class FileProgram(Dictionary<string, OptionTable> tables) : IH
     protected abstract IEnumerable<HostOperation> ReadOperations(string program, ProgramArguments arguments, OperationScope scope);
 
     protected abstract ProbeCall? ReadMatches(string program, ProgramArguments arguments);
+
+    /// <summary>Returns the operands whose matches do not depend on each other. A copy of only some files can be a broken release.</summary>
+    private static ImmutableArray<HostWord> ListSeparatePaths(string program, ProbeCall listing) => listing switch
+    {
+        { Function: "files", Enforcement: MatchEnforcement.Compared, Arguments: [{ Literal: "entries" or "followed-entries" }, _, .. var paths] } =>
+            paths,
+        { Function: "files", Enforcement: MatchEnforcement.Compared, Mode: WholeMode, Arguments: [_, _, .. var paths] } => paths,
+        { Function: "placed", Mode: null, Arguments: [_, _, _, .. var paths] } when program == "mv" => paths,
+        _ => [],
+    };
 
     protected static HostOperation CreateOperation(HostOperationKind kind, HostWord target, ProgramArguments arguments, OperationScope scope) =>
         new(kind, scope.ToPath(target)) { Switches = arguments.Switches };

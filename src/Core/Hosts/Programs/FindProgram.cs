@@ -107,7 +107,18 @@ internal sealed class FindProgram : IHostProgram
         if (known.Arguments is not [{ Literal: "entries" or "followed-entries" } flatScan, _, { Literal: "{}" }])
             return CreateEstimate(search, known.Action);
         var followsLinks = flatScan.Literal == "followed-entries";
-        return CreateCall(search, known.Action, "found", known.Impacts[0].Kind, followsLinks ? "l" : "");
+        var listing = CreateCall(search, known.Action, "found", known.Impacts[0].Kind, followsLinks ? "l" : "");
+        return listing with { PerFile = ReadPerFileCommand(search, words) };
+    }
+
+    /// <summary>Each start can change what a later test finds, so only a search whose program leaves directories in place is converted.</summary>
+    private static PerFileCommand? ReadPerFileCommand(Search search, ImmutableArray<string> words)
+    {
+        if (search.Action[0] != "-exec" || words is not [.. var before, "{}"] || before.Any(word => word.Contains("{}", StringComparison.Ordinal)))
+            return null;
+        if (Path.GetFileName(before[0]) == "rmdir")
+            return null;
+        return new([.. before.Select(HostWord.FromText)], []) { RunsSeparately = search.Action[^1] == ";" };
     }
 
     private static ProbeCall CreateDeletion(Search search, string scan, string flags)

@@ -20,7 +20,10 @@ internal enum ProgramSet
     /// <summary>Adds the calls of git that reset, discard local changes or update submodules.</summary>
     GitResets = 12,
 
-    All = GitResets,
+    /// <summary>Limits the programs that treat each file on its own to their approved matches.</summary>
+    PerFile = 13,
+
+    All = PerFile,
 }
 
 /// <summary>Converts a <see cref="ProgramSet"/> to and from the fields of a plan.</summary>

@@ -69,6 +69,12 @@ is_open_for_writing() {
   contains "$open_files" "$inode"
 }
 
+# Other programs append to a log even if none has it open just now.
+is_being_written() {
+  case $path in *[._]log) return 0 ;; esac
+  is_open_for_writing
+}
+
 # Nobody could accept one version of a file that a service keeps writing, so a token covers its identity instead of its content. The restore
 # keeps the version that it finds.
 add_conflict() {
@@ -76,7 +82,7 @@ add_conflict() {
   conflict_keys=$conflict_keys$newline$path$tab$metadata
   case $state/$services in
     *"${tab}first$tab"*) ;;
-    file*) if is_open_for_writing; then conflict_keys=$conflict_keys$tab$inode; else conflict_keys=$conflict_keys$tab$state; fi ;;
+    file*) if is_being_written; then conflict_keys=$conflict_keys$tab$inode; else conflict_keys=$conflict_keys$tab$state; fi ;;
     *) conflict_keys=$conflict_keys$tab$state ;;
   esac
   conflicts=$conflicts${newline}conflict$tab$path$tab$state
@@ -97,7 +103,7 @@ is_file_in_use() {
   case $state in file*) read_use ;; *) return 1 ;; esac
   case $use in
     *[!p0-9]*) ;;
-    *) { [ -e "$record.mixed" ] || [ "$state" != "$after_state" ]; } && is_open_for_writing; return ;;
+    *) { [ -e "$record.mixed" ] || [ "$state" != "$after_state" ]; } && is_being_written; return ;;
   esac
   case $saved_state in absent*) ;; *) return 1 ;; esac
   case $use in *[!a]*) [ "$after_size" = 0 ] || return 1 ;; esac
@@ -196,7 +202,7 @@ is_plain_rename() {
 is_busy() {
   if [ "$scope/$kind" != undo/file ] || ! contains "$conflict_paths" "$path"; then return 1; fi
   case $path in /etc/*) ;; *) case $services in *"${tab}first$tab"*) return 0 ;; esac ;; esac
-  is_open_for_writing
+  is_being_written
 }
 
 say_change() {

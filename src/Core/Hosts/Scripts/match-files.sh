@@ -15,6 +15,17 @@
 
 record='%y\t%D\t%i\t%s\t%T@\t%U\t%d\t%M %T+\t%p\0'
 
+# If $name_seed is set, keys also cover the path.
+name_seed=''
+hash_name='
+  function hash_name(text,   hash, i) {
+    if (!("a" in codes)) for (i = 1; i < 256; i++) codes[sprintf("%c", i)] = i
+    hash = seed
+    for (i = 1; i <= length(text); i++) hash = (hash * 263 + codes[substr(text, i, 1)]) % 1000000000039
+    return sprintf("%.0f", hash)
+  }
+'
+
 read_record='
   $1 == "visited" {
     if (is_removed) removed[$2] = 1; else remaining[$2] = 1
@@ -29,6 +40,7 @@ read_record='
     is_exact = flags ~ /d/ && $1 != "d" && !is_named
     key = $1 ":" $2 ":" $3 (is_exact ? ":" $4 ":" $5 : "")
     for (i = 10; i <= NF; i++) path = path "\t" $i
+    if (seed) key = key ":" hash_name(path)
   }
   $0 == "failed" { has_failed = 1; next }
   $0 == "wildcards" { sub(/n/, "", flags); next }
@@ -176,7 +188,7 @@ list_files() {
     found*) say_path state 'relative to' . ;;
     *) check_operands "$@" ;;
   esac
-  scan_records "$@" | escape_records | LC_ALL=C awk -F '\t' -v flags="$flags" -v max="$max_entries" "$add_entry"'
+  scan_records "$@" | escape_records | LC_ALL=C awk -F '\t' -v flags="$flags" -v max="$max_entries" -v seed="$name_seed" "$add_entry$hash_name"'
     $1 == "born" { born[$2] = $3; next }
     $1 == "part" { part = $2; next }
     $0 == "incomplete" { print "note\tsome paths are missing or unreadable"; next }
@@ -267,7 +279,7 @@ check_removal() {
 # Reads the approved keys, the line "records" and the current records, whose paths are ready for single quotes. Prints the script that deletes.
 # Each command enters a directory and checks its entries again, so a path that has been swapped in the meantime deletes nothing else.
 plan_deletion() {
-  LC_ALL=C awk -F '\t' -v flags="$flags" -v max="$max_entries" -v q="'" '
+  LC_ALL=C awk -F '\t' -v flags="$flags" -v max="$max_entries" -v q="'" "$hash_name"'
     function end_batch() {
       if (batch) plan[++lines] = "remove " q directory q names " -maxdepth 0 \\( -false" checks " \\)"
       batch = 0; names = checks = ""

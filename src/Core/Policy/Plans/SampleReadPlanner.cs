@@ -34,7 +34,6 @@ public static class SampleReadPlanner
             RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
             Profile = EnvironmentProfileCatalog.GetAdHocProfile(host.Environment),
             Policy = PolicyData.Default,
-            InfersRollbacks = true,
             Inventory = TargetInventory.From(new Dictionary<string, InventoryHost>(StringComparer.Ordinal) { [Name] = host }),
         });
         return compiled.Plan ?? throw new InvalidOperationException(compiled.Problems[0].Detail);

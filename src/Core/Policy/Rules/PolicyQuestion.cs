@@ -137,7 +137,7 @@ public sealed record PolicyQuestion
         IsUndoOptional = step.HostChange is { IsUndoOptional: true },
         OffersUndo = step.OfferedUndo is not null,
         HasRootLogin = RootLoginRule.HasRootLogin(step),
-        LacksMandatoryRollback = step is { Irreversible: true } or { AppliedChange.MayBeIrreversible: true }
+        LacksMandatoryRollback = step is { Irreversible: true } or { OfferedUndo: null, AppliedChange.MayBeIrreversible: true }
             && EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory,
         RollbackCommand = step.Rollback is { Automatic: false, Ask: null } rollback
             ? StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, rollback.Command)

@@ -76,6 +76,7 @@ public static class StepEffectAnalyzer
 
     private static Reversal GetReversal(PlannedStep step) => step switch
     {
+        { OfferedUndo: not null, HostChange: not null } => TargetKinds.Get<IUndoRules>(step).GetReversal(step),
         { OfferedUndo: { } offered } => offered.Reversal,
         { Irreversible: true } or { Rollback: null } => Reversal.None,
         { Rollback.Automatic: false } => Reversal.Command,

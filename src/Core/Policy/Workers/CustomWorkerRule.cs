@@ -82,6 +82,7 @@ internal static class CustomWorkerRule
         IsFollow = step.IsFollow,
         IsIncludedCheck = step.IsIncludedCheck,
         IsUnattended = step.IsUnattended,
+        DeclinesPreview = step.DeclinesPreview,
         IsCleanup = step.IsCleanup,
         FailsRunAtEnd = step.FailsRunAtEnd,
         PausesBeforeCleanup = step.PausesBeforeCleanup,

@@ -39,7 +39,7 @@ public static class AdHocRunbookBuilder
         var lines = new PromptLinePlanner(command);
         var steps = command.GetAllCommands().Select(each => lines.AddState(BuildStep(each, command), each)).ToImmutableArray();
         refusal = lines.Problem is { } problem ? Refusal.Create(ApiError.StateNotKept, problem) : null;
-        return refusal is null ? masked with { Steps = steps } : null;
+        return refusal is null ? masked with { Steps = steps, Intent = RunIntent.ForCommands } : null;
     }
 
     /// <summary>Builds the step that runs, with the options that a runbook's author cannot set.</summary>

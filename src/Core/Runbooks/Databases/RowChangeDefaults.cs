@@ -12,12 +12,12 @@ namespace Cavra.Actors.Runbooks.Databases;
 internal static class RowChangeDefaults
 {
     /// <summary>Returns whether a change can run although its rows cannot be saved.</summary>
-    public static bool CanRunUnsaved(PlanningRequest request) => request is { CanOfferUndo: true, HasRulesOnUndo: false };
+    public static bool CanRunUnsaved(PlanningRequest request) => request is { CanRunUnsaved: true, HasRulesOnUndo: false };
 
     public static Runbook Apply(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)
     {
         var databases = request.Inventory.Get<InventoryDatabase>();
-        if (!request.InfersRollbacks || request.IsReadOnly || !request.Runbook.Steps.Any(IsEligible))
+        if (!request.Intent.WantsRollbacks || request.IsReadOnly || !request.Runbook.Steps.Any(IsEligible))
             return request.Runbook;
         var steps = request.Runbook.Steps;
         var lastPreviewed = request.OmitsLateRowPreviews ? steps.TakeWhile(step => !MayChangeDatabase(step)).Count() : steps.Length;
@@ -44,7 +44,7 @@ internal static class RowChangeDefaults
         if (!isExtended)
             return true;
         // A stored runbook that can run as written keeps its steps.
-        return request.IsAdHoc || step.Rollback is not null || request.IsRollbackMandatory;
+        return request.Intent.IsAwaited || step.Rollback is not null || request.IsRollbackMandatory;
     }
 
     private static bool MayChangeDatabase(RunbookStep step) => step.Database is not null

@@ -22,12 +22,11 @@ internal sealed class HostChangePlanner(PlanningContext context)
 
     /// <summary>Returns whether an automatic rollback would cover every effect of a step that has no rollback.</summary>
     public static bool CanInferRollback(PlannedStep step, PlanningRequest request) =>
-        step is { Rollback: null, Irreversible: false, Omitted: null, Hosts.IsDefaultOrEmpty: false }
-        && step.Terminal is not { Line.ReceivesState: true } && !PrivateValues.AreUsedBy(step)
-        && AnalyzeForUndo(step, request) is { Problem: null, OnlyRunsReloads: false } effects
-        && effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
-        && (!NeedsExplicitRollback(effects) || CanOfferUndo(step, effects, request))
-        && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
+        !step.Irreversible && FindCoveredEffects(step, request) is { } effects
+        && (!NeedsExplicitRollback(effects) || (request.CanRunUnsaved && !NeedsGuard(step, effects)));
+
+    public static bool CanSaveWithoutGuard(PlannedStep step, PlanningRequest request) =>
+        FindCoveredEffects(step, request) is { } effects && !NeedsGuard(step, effects);
 
     /// <summary>Unless its author asks for a rollback, the undo of a download or a checkout is only offered.</summary>
     public static bool NeedsExplicitRollback(HostCommandEffects effects) =>
@@ -55,17 +54,23 @@ internal sealed class HostChangePlanner(PlanningContext context)
     public PlannedStep AddHostChange(PlannedStep planned, RunbookStep step)
     {
         planned = LockoutGuardPlanner.CheckUndoGuard(planned);
-        if (!HostChangeSteps.IsAutomatic(step) || planned.Hosts.IsDefaultOrEmpty)
+        if (planned.Hosts.IsDefaultOrEmpty)
             return planned;
+        return HostUndoOffer.TryAdd(planned, step, _request, offered => PlanChange(offered, step))
+            ?? (HostChangeSteps.IsAutomatic(step) ? PlanChange(planned, step) : planned);
+    }
+
+    private PlannedStep PlanChange(PlannedStep planned, RunbookStep step)
+    {
         if (planned.Undo is not null)
             return planned with { HostChange = new() { Account = planned.Become } };
 
         var effects = AnalyzeForChange(planned, step);
-        if (planned is { Template.Command: not null, Guard: null } && step is { Files: [], Preview: null })
+        if (planned is { Template.Command: not null, Guard: null, OfferedUndo: null } && step is { Files: [], Preview: null })
             (planned, effects) = DeferToOutputs(planned, step, effects);
         var change = CreateChange(planned, step, effects) with
         {
-            IsDiffOptional = step.Preview is not null && _request.IsAdHoc,
+            IsDiffOptional = step.Preview is not null && _request.Intent.IsAwaited,
             Probe = planned.Preview is { IsAuto: true } ? HostProbePlanner.CreateProbe(planned, effects, _request) : null,
         };
         change = change with { IsUndoOptional = OptionalUndoRule.Applies(step, change, _request, isInspected: step.Preview is not null) };
@@ -89,9 +94,21 @@ internal sealed class HostChangePlanner(PlanningContext context)
         HostPreviewRules.AnalyzeForUndo(step, request.Tools, ProgramSet.All);
 
     /// <summary>A lockout guard would reverse the change without a request.</summary>
-    private static bool CanOfferUndo(PlannedStep step, HostCommandEffects effects, PlanningRequest request) =>
-        request.CanOfferUndo && step.Guard is null && !LoginHome.MayChange(effects.Operations, step.Hosts)
-        && !effects.Operations.SelectMany(HostChangeItems.ListSaved).Any(item => HostPaths.IsProtected(item) || AccessFiles.NeedsGuard(item));
+    private static bool NeedsGuard(PlannedStep step, HostCommandEffects effects) =>
+        step.Guard is not null || LoginHome.MayChange(effects.Operations, step.Hosts)
+        || effects.Operations.SelectMany(HostChangeItems.ListSaved).Any(item => HostPaths.IsProtected(item) || AccessFiles.NeedsGuard(item));
+
+    /// <summary>Returns the effects of a step without a rollback, or null unless hosts can save all of them.</summary>
+    private static HostCommandEffects? FindCoveredEffects(PlannedStep step, PlanningRequest request)
+    {
+        if (step is not { Rollback: null, Omitted: null, Hosts.IsDefaultOrEmpty: false, Terminal: not { Line.ReceivesState: true } })
+            return null;
+        if (PrivateValues.AreUsedBy(step) || AnalyzeForUndo(step, request) is not { Problem: null, OnlyRunsReloads: false } effects)
+            return null;
+        var isCovered = effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
+            && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
+        return isCovered ? effects : null;
+    }
 
     /// <summary>Leaves the items to <see cref="HostChangeFiller"/> if they depend on the outputs of earlier steps.</summary>
     private (PlannedStep Step, HostCommandEffects Effects) DeferToOutputs(PlannedStep planned, RunbookStep step, HostCommandEffects effects)
@@ -111,7 +128,7 @@ internal sealed class HostChangePlanner(PlanningContext context)
 
     private HostCommandEffects AnalyzeForChange(PlannedStep planned, RunbookStep step)
     {
-        var readsTrees = planned.Rollback is { Automatic: true } && step.Files.IsEmpty;
+        var readsTrees = planned.SavesChanges && step.Files.IsEmpty;
         return readsTrees ? AnalyzeForUndo(planned, _request) : HostPreviewRules.Analyze(planned, _request.Tools);
     }
 

@@ -19,25 +19,31 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
 
     private List<PlannedStep> Earlier => field ??= [.. HostPreviewRules.SelectChangesOnSameHosts(change, scope.EarlierChanges)];
 
-    private bool ShowsScripts => Request is { IsAdHoc: true, DeclinesDiff: false };
+    private bool DeclinesPreview => Request.DeclinesDiff || change.DeclinesPreview;
+
+    private bool ShowsScripts => Request.Intent.IsAwaited && !DeclinesPreview;
 
     private List<(NamedScript Script, string? Account)> Scripts =>
         field ??= ShowsScripts ? NamedScriptFinder.Find(change, Earlier) : [];
 
     private List<MirrorCall> Mirrors =>
-        field ??= Request.DeclinesDiff ? [] : MirrorCallFinder.Find(change).FindAll(CanList);
+        field ??= DeclinesPreview ? [] : MirrorCallFinder.Find(change).FindAll(CanList);
 
     public PlannedStep? Build()
     {
         var hasStableDiff = HasStableDiff();
         var writesText = hasStableDiff || DiffOperations.List(change).Any(DiffOperations.WritesText);
-        var hasDiff = writesText && !Request.DeclinesDiff && !change.HasOutsideState;
-        var hasList = !hasStableDiff && !Request.DeclinesDiff && HostPreviewRules.CanList(change);
+        var hasDiff = writesText && !DeclinesPreview && !change.HasOutsideState;
+        var hasList = !hasStableDiff && !DeclinesPreview && HostPreviewRules.CanList(change);
         // A list of rsync's deletions binds nothing, so by itself it is an estimate.
         var hasMirrors = scope.IsEstimate && Mirrors.Count > 0;
         if (!hasDiff && !hasList && !HasOtherChecks() && Scripts.Count == 0 && !hasMirrors)
             return null;
 
+        // Warnings alone need no place in the plan.
+        var hasPromise = (hasStableDiff && hasDiff) || hasList || change.OfferedUndo is not null;
+        if (!scope.IsEstimate && !Request.Intent.IsAwaited && !hasPromise)
+            return null;
         var hasPreviewStep = change.Preview is not null;
         if (!hasPreviewStep && !scope.CanRead(HostPreviewRules.ListCommand))
             return change with { Inspection = new() { Command = HostPreviewRules.ListCommand, IsForbidden = true } };
@@ -57,7 +63,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
         _ => false,
     };
 
-    private bool HasOtherChecks() => change is { Rollback.Automatic: true } or { Guard: not null } or { Preview: not null }
+    private bool HasOtherChecks() => change is { SavesChanges: true } or { Guard: not null } or { Preview: not null }
         || change.Hosts.DistinctBy(host => host.User).Any(host => !SudoCall.List(change, host).IsEmpty);
 
     private bool CanList(MirrorCall call) => call.Account is null || scope.CheckUserSwitch(change, [call.Account]) == UserSwitch.Allowed;
@@ -105,7 +111,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
         var accounts = ListAccounts(step, probe, showsDiff);
         var userSwitch = accounts.Count == 0 ? UserSwitch.Allowed : scope.CheckUserSwitch(step, accounts);
         var canSwitch = userSwitch != UserSwitch.Forbidden;
-        var isExact = probe is null ? !HostPreviewRules.IsDisturbed(items, Earlier) : canSwitch || !probe.IsPrivileged;
+        var isExact = probe is null ? IsDiffExact(items) : canSwitch || !probe.IsPrivileged;
         var isBinding = canBind && isExact;
         if (isBinding && probe is not null)
             step = step with { HostChange = step.HostChange! with { Probe = probe } };
@@ -117,8 +123,9 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
             Items = items,
             Accounts = canSwitch ? [.. accounts] : [],
             IsBinding = isBinding || step.Preview is not null,
-            ChecksUndo = step.Rollback is { Automatic: true } && (canSwitch || !accounts.Contains(step.HostChange!.Account ?? "")),
-            RequiresSudo = !Request.DeclinesDiff && !SudoCall.MayBeOptional(step),
+            ChecksUndo = step.SavesChanges && (canSwitch || !accounts.Contains(step.HostChange!.Account ?? "")),
+            RequiresSudo = !DeclinesPreview && !SudoCall.MayBeOptional(step),
+            OnlyWarns = !scope.IsEstimate && !Request.Intent.IsAwaited,
             IsGranted = userSwitch == UserSwitch.Granted,
             ProtectsRootLogins = Request.ProtectsRootLogin(change),
             CredentialFiles = scope.CredentialFiles,
@@ -126,6 +133,10 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
         };
         return step with { Inspection = AddScripts(inspection) };
     }
+
+    /// <summary>A person can change anything in a manual step, and a retry finds the files as the failed attempt has left them.</summary>
+    private bool IsDiffExact(ImmutableArray<HostChangeItem> items) =>
+        change.MaxRetries == 0 && !scope.EarlierChanges.Any(step => step.Ask is not null) && !HostPreviewRules.IsDisturbed(items, Earlier);
 
     private PlannedInspection AddScripts(PlannedInspection inspection)
     {
@@ -158,7 +169,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
         List<string?> accounts = [];
         if (showsDiff)
             accounts.AddRange(DiffOperations.List(step).Where(operation => operation.Kind != HostOperationKind.Service).Select(each => each.Account));
-        if (step.Rollback is { Automatic: true })
+        if (step.SavesChanges)
             accounts.Add(step.HostChange!.Account);
         if (step.Guard is { IsOptional: false })
             accounts.Add("root");

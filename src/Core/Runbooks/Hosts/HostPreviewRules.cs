@@ -40,7 +40,7 @@ internal static class HostPreviewRules
     public static PlannedHostChange CreateChange(PlannedStep step, HostCommandEffects effects, TimeSpan lifetime)
     {
         // Nothing is saved for such a step, so its list of processes must not need the user who would save.
-        if (effects.OnlyRunsReloads && step.Rollback is not { Automatic: true })
+        if (effects.OnlyRunsReloads && !step.SavesChanges)
             effects = effects with { Operations = effects.Operations.RemoveAll(each => each.IsReloadCommand), Problem = "it reloads a server" };
         var saved = effects.Operations.SelectMany(HostChangeItems.ListSaved);
         var read = effects.Operations.SelectMany(HostChangeItems.ListRead).Distinct();
@@ -62,7 +62,9 @@ internal static class HostPreviewRules
 
     public static PlannedProbe CreateProbe(PlannedStep step, bool protectsRootLogins)
     {
-        var command = HostCommandAnalyzer.ReadMatches(step.Command);
+        // A guard must run the command unchanged, and the paths of sent files differ each time. Their lists are compared instead.
+        var canLimitFiles = step is { Guard: null, Files.IsDefaultOrEmpty: true };
+        var command = HostCommandAnalyzer.ReadMatches(step.Command, canLimitFiles ? ProgramSet.All : ProgramSet.GitResets);
         return new()
         {
             Command = step.Command,
@@ -81,9 +83,10 @@ internal static class HostPreviewRules
         return probe with { EstimatedCalls = [.. estimated.Select(call => call.Index)] };
     }
 
-    /// <summary>Returns whether a later diff can take the step's changes into account.</summary>
+    /// <summary>Returns whether a later diff can take the step's changes into account. A step that may not run leaves them unknown.</summary>
     public static bool IsCalculable(PlannedStep step) =>
-        step.HostChange is not null && HostCommandAnalyzer.Analyze(step, step.Command).PreviewProblem is null;
+        step is { HostChange: not null, Template: null, Loop: null, OnFailure: not OnFailure.Continue }
+        && HostCommandAnalyzer.Analyze(step, step.Command).PreviewProblem is null;
 
     /// <summary>Returns whether an earlier step may change the same files in a way that cannot be calculated.</summary>
     public static bool IsDisturbed(ImmutableArray<HostChangeItem> items, IEnumerable<PlannedStep> earlier) => earlier

@@ -35,7 +35,7 @@ internal sealed class HostPreviews : IPreviewRules
     public bool CanRunEarly(RunbookStep preview, PreviewScope scope)
     {
         // Typed commands must not ask twice, so their previews always move, and may become estimates.
-        if (scope.Runbook.RunbookId == AdHocCommand.RunbookId)
+        if (scope.Runbook.Intent.IsAwaited)
             return true;
         return HostPreviewOrder.CanListEarly(preview, scope) ?? scope.HoldsForAllChanges(HostPreviewOrder.LeavesHostsPredictable);
     }

@@ -26,7 +26,7 @@ internal sealed class HostRollbackInferrer : IRollbackInferrer, IMissingUndoRule
 
     public string? Advise(PlannedStep step, PlanningRequest request)
     {
-        if (!request.InfersRollbacks || step.AllHosts.IsEmpty)
+        if (step.AllHosts.IsEmpty)
             return null;
         if (HostChangePlanner.ExplainMissingRollback(step, request) is { } problem)
             return $"Cavra cannot roll it back automatically, because {problem}.";

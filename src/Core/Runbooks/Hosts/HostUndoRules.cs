@@ -42,7 +42,7 @@ internal sealed class HostUndoRules : IUndoRules
     {
         if (step.HostChange is not { } change)
             return Reversal.Unknown;
-        if (change.IsPartial || HostChangeItems.IsUndoUnchecked(step))
+        if (change.IsPartial || HostChangeItems.IsUndoUnchecked(step) || HostChangeItems.MayMissLateFiles(step))
             return Reversal.Partial;
         return HostChangeItems.ListServices(change).Any() ? Reversal.State : Reversal.Exact;
     }

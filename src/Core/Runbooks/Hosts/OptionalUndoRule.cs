@@ -5,13 +5,13 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
-/// <summary>Lets an ad hoc command run although a host refuses its undo, wherever it could also have been submitted without a rollback.</summary>
+/// <summary>Lets a command run although a host refuses its optional rollback, wherever it could also have been submitted without one.</summary>
 internal static class OptionalUndoRule
 {
     /// <summary>Repeats the decision for a step that has gained an inspection. A lockout guard depends on its undo.</summary>
     public static PlannedStep ApplyToInspected(PlannedStep step, RunbookStep source, PlanningRequest request)
     {
-        if (step is not { HostChange: { } change, Guard: null or { IsOptional: true, Unit: null } })
+        if (step is not { HostChange: { } change, OfferedUndo: null, Guard: null or { IsOptional: true, Unit: null } })
             return step;
         return step with { HostChange = change with { IsUndoOptional = Applies(source, change, request, isInspected: true) } };
     }

@@ -53,6 +53,9 @@ public sealed record Runbook
 
     public WorkerRequirements WorkerRequirements { get; init; } = new();
 
+    /// <summary>Set before planning, and not stored.</summary>
+    public RunIntent Intent { get; init; } = RunIntent.AsWritten;
+
     /// <summary>The checks that run before the main steps. They are numbered first.</summary>
     public ImmutableArray<RunbookStep> Prechecks { get; init; } = [];
 

@@ -124,6 +124,12 @@ public sealed record RunbookStep
     /// <summary>Whether the step was generated for <c>preview: auto</c>.</summary>
     internal bool IsDryRun { get; init; }
 
+    /// <summary>Whether the step says <c>preview: none</c>.</summary>
+    internal bool DeclinesPreview { get; set; }
+
+    /// <summary>Whether planning has set <see cref="Irreversible"/>, so that the author has not declined an undo.</summary>
+    internal bool IsIrreversibleByDefault { get; init; }
+
     /// <summary>Whether the step gets an automatic rollback even where none is mandatory.</summary>
     internal bool InfersRollback { get; init; }
 

@@ -64,11 +64,10 @@ internal static class StepFieldDefinitions
             EffectDescription = "the restored files",
         },
         GuardField.Definition,
-        new(StepPreview.Field, StepPreview.Shape, (s, read) => s.Preview = StepPreview.ReadFromStep(read, s.Command) ?? s.Preview,
-            StepPreview.WriteNormalForm)
+        new(StepPreview.Field, StepPreview.Shape, StepPreview.Read, StepPreview.WriteNormalForm)
         {
             GetValues = s => s.Preview?.Command.Argv ?? [],
-            GetDisplayValues = s => StepPreview.DescribePreview(s, command => command.ToString()),
+            GetDisplayValues = StepPreview.DescribeForDisplay,
             GetDigestValues = s => StepPreview.DescribePreview(s, StepPreview.FormatForDigest),
             IsInDigest = true,
         },

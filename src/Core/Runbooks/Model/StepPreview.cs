@@ -21,6 +21,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     internal const string EffectOutputName = "effect";
 
     private const string AutoValue = "auto";
+    private const string NoneValue = "none";
 
     private static readonly ValueShape CommandShape = new ObjectShape(
         "A command that shows what the step would change, such as a dry run. Approvers see its result. It runs again just before the step, and the "
@@ -31,9 +32,9 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             new TextShape("A regular expression.", 1024), 1, 16)));
 
     internal static readonly ValueShape Shape = new UnionShape(
-        "How to preview the step's changes: a mapping with a command, or 'auto' on hosts, Kubernetes clusters and databases.",
-        new TextShape("Shows the difference that the step's command makes to each file, Kubernetes object or row.", 100,
-            $"^{AutoValue}$", "auto, or a mapping with a command"),
+        "How to preview the step's changes: a mapping with a command, 'auto' on hosts, Kubernetes clusters and databases, or 'none'.",
+        new TextShape("'auto' requires a preview, as a separate step. 'none' declines the default preview, and approvers see that.", 100,
+            $"^({AutoValue}|{NoneValue})$", "auto, none, or a mapping with a command"),
         CommandShape);
 
     /// <summary>Whether the preview is derived from the step's own command.</summary>
@@ -42,14 +43,22 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     /// <summary>A reference to the output of the preview step that first ran this preview. Set during planning.</summary>
     internal string? EffectReference { get; init; }
 
-    internal static StepPreview? ReadFromStep(RawMapReader step, StepCommand stepCommand) =>
-        step.GetString(Field) == AutoValue ? new(stepCommand, []) { IsAuto = true }
-        : step.GetMap(Field) is { } reader ? new(StepFieldSchemas.ReadCommand(reader), reader.GetStringList("ignore"))
-        : null;
+    internal static void Read(RunbookStep step, RawMapReader fields)
+    {
+        if (fields.GetString(Field) is null && fields.GetMap(Field) is null)
+            return;
+        step.DeclinesPreview = fields.GetString(Field) == NoneValue;
+        if (fields.GetMap(Field) is { } reader)
+            step.Preview = new(StepFieldSchemas.ReadCommand(reader), reader.GetStringList("ignore"));
+        else
+            step.Preview = fields.GetString(Field) == AutoValue ? new(step.Command, []) { IsAuto = true } : null;
+    }
 
     internal static void WriteNormalForm(NormalFormWriter json, RunbookStep step)
     {
-        if (step.Preview is { IsAuto: true })
+        if (step.DeclinesPreview)
+            json.WriteString(Field, NoneValue);
+        else if (step.Preview is { IsAuto: true })
             json.WriteString(Field, AutoValue);
         else if (step.Preview is { } preview)
             json.WriteObject(Field, preview, static (json, preview) =>
@@ -60,6 +69,10 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
                 json.WriteStringArray("ignore", preview.Ignore);
             });
     }
+
+    /// <summary>Returns what approvers see as the step's <c>preview</c> field.</summary>
+    internal static ImmutableArray<string> DescribeForDisplay(PlannedStep step) =>
+        step.DeclinesPreview ? [$"{NoneValue} (declined, so the step runs on whatever it finds)"] : DescribePreview(step, text => text.ToString());
 
     /// <summary>Returns the formatted preview command of a planned step, followed by its ignore patterns.</summary>
     internal static ImmutableArray<string> DescribePreview(PlannedStep step, Func<StepCommand, string> format) => step switch

@@ -15,7 +15,13 @@ public abstract record PlanningRequest
     /// <summary>Whether the runbook version was stored before release 1.0.0.</summary>
     public bool PredatesV1 { get; init; }
 
-    internal bool IsAdHoc => Runbook.RunbookId == AdHocCommand.RunbookId;
+    internal RunIntent Intent => Runbook.Intent;
+
+    /// <summary>Whether changes are previewed and saved without their author asking for it. A shadow run has none.</summary>
+    public bool InspectsChanges { get; init; }
+
+    /// <inheritdoc cref="PlanRequest.IsPreapproved"/>
+    public bool IsPreapproved { get; init; }
 
     /// <inheritdoc cref="AdHocCommand.DeclinesDiff"/>
     public bool DeclinesDiff { get; init; }
@@ -32,11 +38,8 @@ public abstract record PlanningRequest
     /// <summary>See <see cref="PlanRequest.SkippedHosts"/>. Plans that have any must not be cached.</summary>
     public ImmutableArray<string> SkippedHosts { get; init; }
 
-    /// <summary>Whether steps without a rollback can get an automatic one.</summary>
-    public bool InfersRollbacks { get; init; }
-
-    /// <summary>Whether a change can get an undo that is <see cref="RollbackAction.IsOnlyOffered"/>, because it could also run without one.</summary>
-    internal bool CanOfferUndo => IsAdHoc && AcceptsMissingRollback && !IsEmergency;
+    /// <summary>Whether a change with a default rollback can also run on a target that cannot save it.</summary>
+    internal bool CanRunUnsaved => Intent.Rollback == DefaultRollback.IfPossible && AcceptsMissingRollback && !IsEmergency;
 
     /// <summary>Whether to omit the previews of rows that would follow another change, because each would need a further approval.</summary>
     public bool OmitsLateRowPreviews { get; init; }
@@ -68,6 +71,16 @@ public abstract record PlanningRequest
     internal abstract ImmutableArray<DeclaredTool> Tools { get; }
 
     internal abstract IReadOnlySet<string> ShellBuiltins { get; }
+
+    internal bool DeclinesPreview(RunbookStep step) => DeclinesDiff || step.DeclinesPreview;
+
+    /// <summary>Returns whether the step is held to a preview that its author did not ask for.</summary>
+    internal bool CanBindPreview(RunbookStep step) => InspectsChanges && !IsPreapproved && !DeclinesPreview(step);
+
+    /// <summary>Returns whether the step gets an <see cref="OfferedUndo"/> if its target can save it.</summary>
+    internal bool CanOfferUndo(RunbookStep step) => InspectsChanges && !IsPreapproved && !IsReadOnly
+        && step is { Rollback: null, Ask: null, Undo: null, RollbackOf: null, IsPreview: false }
+        && step is { Irreversible: false } or { IsIrreversibleByDefault: true };
 
     /// <summary>Returns whether the credential has a value in the run's environment, as far as that is known here.</summary>
     internal abstract bool HasCredential(string id);

@@ -11,7 +11,7 @@ internal interface IPreviewPlanner
     PlannedStep? PlanPreview(PlannedStep step, PreviewContext scope);
 }
 
-/// <summary>An inspector that holds typed commands to their inspection, so that it is more than an estimate.</summary>
+/// <summary>An inspector that holds changes to their inspection, so that it is more than an estimate.</summary>
 internal interface IBindingInspector : IPreviewPlanner
 {
     /// <summary>Completes a command that is held to its inspection.</summary>

@@ -112,7 +112,7 @@ internal sealed class HostInspector(
         var verdict = new InspectionVerdict(report, _change, _host, [.. earlier]);
         if (verdict.FindSudoDenial() is { } denial)
         {
-            if (_change.Inspection is { RequiresSudo: true, IsEstimate: false })
+            if (_change.Inspection is { RequiresSudo: true, IsEstimate: false, OnlyWarns: false })
                 throw new StepStartException(StepReason.BecomeRefused, denial);
             await invocation.WriteOutputAsync($"Warning: {denial}\n");
         }
@@ -123,9 +123,10 @@ internal sealed class HostInspector(
             await invocation.WriteOutputAsync($"No diff is shown for {credentials}, because it can contain credentials.\n");
         var expected = diff?.Preview?.Obstacle ?? diff?.Problem;
         var obstacle = verdict.FindUndoObstacle(expected);
-        if (_change.Inspection!.IsEstimate && verdict.FindObjection() is { } objection)
+        var onlyWarns = _change.Inspection is { IsEstimate: true } or { OnlyWarns: true };
+        if (onlyWarns && verdict.FindObjection() is { } objection)
             await invocation.WriteOutputAsync($"Warning: {objection}\n");
-        else if (!_change.Inspection.IsEstimate && verdict.FindRefusal(obstacle) is { } refusal)
+        else if (!onlyWarns && verdict.FindRefusal(obstacle) is { } refusal)
             throw new StepStartException(StepReason.ExpectationFailed, refusal);
         if (obstacle is null)
             return (null, verdict.IsUndoOffered(expected));
@@ -144,6 +145,8 @@ internal sealed class HostInspector(
     private async Task<StepExecutionResult> ShowEffectAsync(HostReport report, InspectedDiff? diff, string? obstacle, CancellationToken token)
     {
         var result = new StepExecutionResult { Outcome = StepOutcome.Succeeded, ExitCode = 0, ReusedLogin = report.Result.ReusedLogin };
+        if (!_step.IsPreview && obstacle is null && !report.HasFailed && SavedSpaceNote.AppliesToDiff(_change))
+            await invocation.WriteOutputAsync(SavedSpaceNote.Format(_change));
         if (_change.HostChange?.Probe is not { } probe)
             return diff is null ? result : await new DiffReporter(invocation, _change).ReportAsync(result, diff, token);
         var edits = probe.ListsContainers ? QueuedEdits.Find(report, diff, probe.IsPrivileged) : null;

@@ -18,9 +18,9 @@ internal sealed class InspectedPreviewCache
 
     private readonly ConcurrentDictionary<(string WorkFolder, int Step, string Host), StepExecutionResult> _results = [];
 
-    /// <summary>Returns whether other hosts make the same change. A queue has a separate step for each of them.</summary>
+    /// <summary>Returns whether other hosts make the same change. A queue or rolling update has a separate step for each of them.</summary>
     internal static bool MayShareStorage(PlannedStep change) =>
-        change is { Hosts: { IsDefault: false, Length: > 1 } } or { Repeat.LineStep: not null };
+        change is { Hosts: { IsDefault: false, Length: > 1 } } or { Repeat: not null };
 
     internal void Replace(CommandInvocation inspection, PlannedStep change, StepExecutionResult result)
     {
@@ -47,7 +47,7 @@ internal sealed class InspectedPreviewCache
 
     // Saving sees neither what an earlier command will write, nor the target of a link that sed replaces.
     private static bool CanReplaceInspection(PlannedStep change, Dictionary<string, HostFile> before) =>
-        change is { Rollback.Automatic: true, Inspection.ChecksUndo: true }
+        change is { SavesChanges: true, Inspection.ChecksUndo: true }
         && DiffOperations.List(change).All(UsesOnlySavedFiles)
         && before.Values.All(file => file.Kind != HostFileKind.Link)
         && !change.Inspection.Items.Except(change.HostChange!.Items).Any();

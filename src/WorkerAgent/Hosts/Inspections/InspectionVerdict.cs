@@ -32,7 +32,7 @@ internal sealed class InspectionVerdict(HostReport report, PlannedStep step, Pla
     /// <param name="expected">The refusal that the diff predicts, for when the host's own answer is missing or out of date.</param>
     internal string? FindUndoObstacle(PreviewException? expected)
     {
-        if (step.Rollback is not { Automatic: true })
+        if (!step.SavesChanges)
             return null;
         if (report.GetValue("unavailable") is { } unavailable)
             return unavailable;

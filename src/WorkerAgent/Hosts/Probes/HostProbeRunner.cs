@@ -16,7 +16,6 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
 {
     private const int MaxOutputBytes = 32 * 1024 * 1024;
     private const string PrivateText = "Not everyone can read these paths, so only approvers see the list (cavra run matches).\n";
-    private const string SpaceText = "The host keeps deleted files for the undo, so their space stays in use. To free it, use --no-rollback.\n";
     private static readonly TimeSpan ListTimeout = TimeSpan.FromMinutes(2);
     private static readonly HostMatches Unstored = new([], ["no list is available, because the server could not store it"]);
     private static readonly StepExecutionResult Success = new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 };
@@ -65,9 +64,9 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
             if (_probe.IsPrivileged)
                 await invocation.WriteOutputAsync(refusal + "\n");
         }
-        else if (!IsUnsaved && KeepsDeletedFiles())
+        else if (!IsUnsaved && SavedSpaceNote.AppliesToList(_step.Planned!))
         {
-            await invocation.WriteOutputAsync(SpaceText);
+            await invocation.WriteOutputAsync(SavedSpaceNote.Format(_step.Planned!));
         }
 
         if (_probe.IsPrivileged)
@@ -85,9 +84,6 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
 
         return await CompleteAsync(result with { Outcome = StepOutcome.Succeeded, Reason = null, Detail = null, ExitCode = 0 }, matches);
     }
-
-    private bool KeepsDeletedFiles() => _step.Planned!.HostChange is { IsDiffOptional: true, IsExpandedOnHost: true } change
-        && change.Items.Any(item => item.Action == "remove");
 
     /// <summary>The caller compares the result's digest with the approved one, which also verifies the stored lists.</summary>
     private async Task<StepExecutionResult> RepeatAsync(CancellationToken cancellationToken)

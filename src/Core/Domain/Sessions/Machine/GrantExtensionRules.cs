@@ -22,7 +22,7 @@ internal static class GrantExtensionRules
         var canExtend = match.Problem is null ? isSuspended : !match.Additions.IsDefault && showsAll;
         if (!canExtend) return null;
 
-        var targets = GrantBinding.ListAllTargets(session.Plan);
+        var targets = !match.Targets.IsDefault ? match.Targets : GrantBinding.ListAllTargets(session.Plan);
         return grant.Scope with
         {
             Extends = grant.GrantId,

@@ -37,9 +37,12 @@ internal static class OfferedUndoRules
     {
         if (step.OfferedUndo is not { } offered)
             return step;
-        if (GetReversal(session, step) == Reversal.None || HasChangedNothing(session, step))
+
+        // Each host reports for itself, so RefusedUndoRules decides on a change on hosts.
+        if (step.HostChange is null && (GetReversal(session, step) == Reversal.None || HasChangedNothing(session, step)))
             return step with { OfferedUndo = null };
         var rollback = new RollbackAction(new() { Argv = [AdHocCommand.AutoRollback] }, step.TimeoutSeconds, []);
+        rollback = rollback with { Become = step.HostChange?.Account };
         return step with { Rollback = rollback with { Automatic = true, LifetimeSeconds = offered.LifetimeSeconds }, Irreversible = false };
     }
 

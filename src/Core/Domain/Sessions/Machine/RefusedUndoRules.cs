@@ -111,7 +111,7 @@ internal static class RefusedUndoRules
 
     private static StepEffect ApplyRefusals(StepEffect effect, Session session, PlannedStep step)
     {
-        if (step.OfferedUndo is not null)
+        if (step is { OfferedUndo: not null, HostChange: null })
             return effect with { Reversal = OfferedUndoRules.GetReversal(session, step) };
         if (!IsOptional(step))
             return effect;
@@ -133,7 +133,7 @@ internal static class RefusedUndoRules
     private static bool IsOnlyOffered(PlannedStep step) => step.Rollback is { IsOnlyOffered: true };
 
     private static string? ExplainMissingUndo(Session session, PlannedStep step) =>
-        session.Plan.RunbookId == AdHocCommand.RunbookId && step is { Rollback: null, Undo: null, IsChange: true }
+        session.Plan.RunbookId == AdHocCommand.RunbookId && step is { Rollback: null, OfferedUndo: null, Undo: null, IsChange: true }
             ? TargetKinds.Find<IMissingUndoRules>(step)?.Explain(step)
             : null;
 
@@ -164,7 +164,7 @@ internal static class RefusedUndoRules
             : null;
 
     private static RuleHit? FindDownloadRule(Session session, PlannedStep step) =>
-        HostChangeRules.IsRestoredOnHosts(step) && !LacksUndo(session, step) && DownloadFinder.HasDownload(step.Command)
+        step is { HostChange: not null, SavesChanges: true } && !LacksUndo(session, step) && DownloadFinder.HasDownload(step.Command)
             ? new(RemoteRuleId, "A download's effect on the remote side is unknown. An undo restores only the local files.")
             : null;
 

@@ -22,7 +22,7 @@ internal static class RollbackBarrierFormatter
     private static string FormatCause(Session session, RollbackBarrier barrier)
     {
         var isOffered = barrier.Irreversible.Select(number => session.Plan.Steps[number - 1])
-            .All(step => step.OfferedUndo is not null || RefusedUndoRules.IsOffered(session, step));
+            .All(step => (step.OfferedUndo is not null && !RefusedUndoRules.LacksUndo(session, step)) || RefusedUndoRules.IsOffered(session, step));
         return $"{FormatSteps(session, barrier.Irreversible)} {(isOffered ? "can be undone only after the run" : "cannot be undone")}";
     }
 

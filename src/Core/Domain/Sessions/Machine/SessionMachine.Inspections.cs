@@ -76,7 +76,8 @@ internal static partial class SessionMachine
             IsUnreachable = frame.Reason == StepReason.Unreachable && turn.Session.Placement.Choice is not null,
             Detail = isEstimate && frame.Reason == StepReason.Cancelled ? "its target did not answer in time" : frame.Detail,
         });
-        var isRefusal = !isEstimate && frame.Reason is StepReason.BecomeRefused or StepReason.ExpectationFailed or StepReason.PolicyDenied;
+        var onlyWarns = isEstimate || turn.Session.Plan.Steps[frame.StepNumber - 1].Inspection is { OnlyWarns: true };
+        var isRefusal = !onlyWarns && frame.Reason is StepReason.BecomeRefused or StepReason.ExpectationFailed or StepReason.PolicyDenied;
         if (frame.Findings?.Refusal is { } refusal)
         {
             isRefusal = true;

@@ -89,7 +89,7 @@ internal sealed class UndoPartBuilder
             before.AddRange(other.Changes);
         // A host finds the later steps of the same run by itself.
         var isKnownToHost = before.TrueForAll(change => change.Run.Id == newest.Run && change.Step.Number > newest.Steps[0]);
-        var isOffered = group.Changes.Exists(change => change.Step.OfferedUndo is not null);
+        var isOffered = group.Changes.Exists(change => change.Step is { OfferedUndo: not null, HostChange: null });
         var deletions = group.Changes.FindAll(change => change.DeletesKept);
         return new(newest.Run, newest.RunKey, newest.Steps, newest.ConfirmedSteps)
         {

@@ -72,7 +72,8 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
            let hosts = ListChangedHosts(run, step).Except(ListRestoredHosts(run, step), StringComparer.Ordinal).ToImmutableArray()
            where !hosts.IsEmpty
            let undone = OfferedUndoRules.ToUndone(run, step)
-           select new RunChange(run, RefusedUndoRules.LacksUndo(run, step) ? step with { Rollback = null, Irreversible = true } : undone, hosts),
+           let lacksUndo = RefusedUndoRules.LacksUndo(run, step)
+           select new RunChange(run, lacksUndo ? step with { Rollback = null, OfferedUndo = null, Irreversible = true } : undone, hosts),
     ];
 
     /// <summary>Returns the run that reversed the last of this run's automatic changes, or null if some remain.</summary>

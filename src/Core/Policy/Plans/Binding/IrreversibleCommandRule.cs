@@ -1,5 +1,6 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
@@ -15,14 +16,15 @@ internal static class IrreversibleCommandRule
     /// <param name="step">A step that lacks a mandatory rollback.</param>
     public static bool Applies(PlannedStep step, CompileRequest request)
     {
-        var isAccepted = request.IsAdHoc ? request.AcceptsMissingRollback : request.FollowsAuthor && step.Ask is null;
+        var isRollbackOptional = request.Intent.Rollback == DefaultRollback.IfPossible;
+        var isAccepted = isRollbackOptional ? request.AcceptsMissingRollback : request.FollowsAuthor && step.Ask is null;
         if (!isAccepted)
             return false;
         if (ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, request.Profile, request.Policy) && !IsDestructiveByRule(step, request))
             return false;
         if (SqlStepRules.IsMistyped(step))
             return false;
-        if (request.IsReadOnly || !request.IsAdHoc)
+        if (request.IsReadOnly || !isRollbackOptional)
             return true;
         return TargetKinds.Find<IRollbackInferrer>(step)?.CanInferRollback(step, request) != true;
     }

@@ -25,23 +25,26 @@ internal sealed class RollbackDefaults(CompileRequest request, UnsafeRollbackRul
     private RunbookStep Choose(RunbookStep step, PlannedStep bound)
     {
         var lacksRollback = StepFailureRules.LacksRollback(step, bound.Phase, step.Destructive, _profile);
-        var isAutomatic = step.Rollback is { IsAutomatic: true } || (request.InfersRollbacks && lacksRollback);
+        var isAutomatic = step.Rollback is { IsAutomatic: true } || (request.Intent.WantsRollbacks && lacksRollback);
         if (isAutomatic && unsafeRollbacks.TryRemove(bound, step))
             return step with { Rollback = null, RequiresRollback = false, Irreversible = true };
-        // Saving files needs a shell and free space, which could stop a step that has always run. Only steps that need a rollback get one.
-        var wantsRollback = request is { InfersRollbacks: true, IsReadOnly: false } && (step.InfersRollback || lacksRollback);
+        var isOptional = request.Intent.Rollback == DefaultRollback.IfPossible;
+        var wantsRollback = !request.IsReadOnly && (step.InfersRollback || (lacksRollback && NeedsRollback(bound)));
         if (wantsRollback && TargetKinds.Find<IRollbackInferrer>(step)?.CanInferRollback(bound, request) == true)
         {
-            var rollback = AutomaticRollback.Command with { IsOptional = request.IsAdHoc, IsDefault = true };
+            var rollback = AutomaticRollback.Command with { IsOptional = isOptional, IsDefault = true };
             return step with { Rollback = rollback, RequiresRollback = true };
         }
 
-        if (request.IsAdHoc && ReloadsRestoredFiles(bound))
+        if (isOptional && ReloadsRestoredFiles(bound))
             return step with { Rollback = new(step.Command, step.Timeout, ["failure"]) { Become = step.Become, IsDefault = true } };
         if (lacksRollback && IrreversibleCommandRule.Applies(bound, request))
-            return step with { Irreversible = true };
+            return step with { Irreversible = true, IsIrreversibleByDefault = true };
         return step;
     }
+
+    /// <summary>A rollback changes what a failure does, so a step gets one only if its caller wants that, or policy would refuse it.</summary>
+    private bool NeedsRollback(PlannedStep bound) => request.Intent.WantsRollbacks || !IrreversibleCommandRule.Applies(bound, request);
 
     /// <summary>Such a reload is its own rollback. Otherwise, a rollback would restore the files before it and leave their change live.</summary>
     private bool ReloadsRestoredFiles(PlannedStep step) => step is { Rollback: null, Irreversible: false }

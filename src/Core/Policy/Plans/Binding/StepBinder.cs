@@ -171,7 +171,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
             return step.OnFailure.Value;
         var resolved = StepFailureRules.ResolveFailureAction(step, phase, rollsBackEarlier, _profile);
         // A failed ad hoc command ends instead of pausing, because the user sees the result and issues the next command.
-        return resolved == OnFailure.Pause && request.IsAdHoc ? OnFailure.Fail : resolved;
+        return resolved == OnFailure.Pause && request.Intent.IsAwaited ? OnFailure.Fail : resolved;
     }
 
     /// <summary>Returns the input files that the step's command or rollback refers to, plus the step's folder.</summary>

@@ -54,6 +54,7 @@ internal sealed class StepPlanner
             RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null },
             SkipsLocks = isChange && !step.Lock && TargetKinds.DescribeAccess(planned).Locks.Any(),
             IsIncludedCheck = isChange && step.IsCheck,
+            DeclinesPreview = isChange && planned is { HasTargets: true, Preview: null, TypedFolder: null } && _request.DeclinesPreview(step),
             IsRepeatableCheck = _canRepeatChecks && IsRepeatableCheck(planned, step),
         };
         _canRepeatChecks |= planned is { HostChange: not null, Undo: null, Rollback.Automatic: true };
@@ -117,14 +118,14 @@ internal sealed class StepPlanner
 
     /// <summary>An ad hoc read that fails on one host, as when <c>grep</c> finds nothing, still runs on the others.</summary>
     private PlannedStep ReadOnEveryHost(PlannedStep planned) =>
-        _request.IsAdHoc && planned is { IsProvenReadOnly: true, Rollout: { } rollout }
+        _request.Intent.IsAwaited && planned is { IsProvenReadOnly: true, Rollout: { } rollout }
             ? planned with { Rollout = rollout with { StopAfter = planned.Hosts.Length } }
             : planned;
 
     private bool IsPrivilegedRead(PlannedStep planned)
     {
         // Restricting a database client changes its arguments, which a host's sudo rules for a runbook can name exactly.
-        planned = planned with { EnforceReadOnly = _request.IsAdHoc };
+        planned = planned with { EnforceReadOnly = _request.Intent.IsAwaited };
         var hostVariants = planned.Terminal is { State.IsDefaultOrEmpty: false } ? StepShellState.SplitByState(planned) : [];
         return hostVariants.Prepend(planned).All(variant => ReadOnlyStepAnalyzer.IsPrivilegedRead(variant, _request.Profile, _request.Policy));
     }

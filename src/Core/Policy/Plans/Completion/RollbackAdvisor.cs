@@ -12,9 +12,6 @@ internal static class RollbackAdvisor
     /// <summary>Returns a sentence with a leading space for a refusal, or an empty string.</summary>
     public static string AdviseOnMissingRollbacks(List<PlannedStep> steps, CompileRequest request)
     {
-        var covered = steps.Where(step => CanInferRollback(step, request)).Take(MaxListedSteps).ToList();
-        if (covered.Count > 0)
-            return $" 'rollback: auto' would work for step {string.Join(", ", covered.Select(step => step.Number))}.";
         if (TargetKinds.Find<IMissingUndoRules>(steps[0])?.Advise(steps[0], request) is not { } advice)
             return "";
         return steps.Count == 1 ? $" {advice}" : $" Step {steps[0].LineNumber}: {advice}";
@@ -23,7 +20,8 @@ internal static class RollbackAdvisor
     /// <summary>Names the steps that are declared irreversible, or whose rollback does nothing, although Cavra could restore them.</summary>
     public static IEnumerable<string> ListWarnings(SessionPlan plan, CompileRequest request)
     {
-        var numbers = plan.Steps.Where(step => step is { Irreversible: true } or { Rollback.Command.Argv: ["true" or "/bin/true" or "echo", ..] })
+        var numbers = plan.Steps
+            .Where(step => step is { Irreversible: true, OfferedUndo: null } or { Rollback.Command.Argv: ["true" or "/bin/true" or "echo", ..] })
             .Take(MaxListedSteps)
             .Where(step => CanInferRollback(step with { Irreversible = false, Rollback = null }, request))
             .Select(step => step.Number).ToList();

@@ -1,5 +1,4 @@
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
@@ -10,7 +9,7 @@ internal static class FollowRule
 {
     public static void Apply(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        if (request.Runbook.RunbookId != AdHocCommand.RunbookId)
+        if (!request.Intent.IsAwaited)
             return;
         var lastChange = steps.FindLastIndex(entry => entry.Planned is not { IsProvenReadOnly: true, Rollback: null, Locks.IsDefaultOrEmpty: true });
         var hasReleasedLocks = false;

@@ -1,5 +1,4 @@
 using Cavra.Actors.Hosts.TrailingReads;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -11,7 +10,7 @@ internal static class TrailingReadRule
 {
     public static void Apply(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        if (request.Runbook.RunbookId != AdHocCommand.RunbookId || steps.Exists(entry => entry.Step.Rollback is { IsDefault: false }))
+        if (!request.Intent.IsAwaited || steps.Exists(entry => entry.Step.Rollback is { IsDefault: false }))
             return;
         var lastChange = steps.FindLast(entry => entry.Planned is { IsChange: true, IsRepeatableCheck: false }).Planned;
         if (lastChange is null)

@@ -16,12 +16,19 @@ internal sealed class PreviewStage(CompileRequest request, List<(PlannedStep Pla
 {
     private const int MaxEstimates = 20;
 
+    /// <summary>Inspections run one after another while the approvers wait. Later steps get estimates.</summary>
+    private const int MaxInspections = 100;
+
+    private int _inspectionCount;
+
     public List<StepEstimate> Estimates { get; } = [];
 
     /// <inheritdoc cref="CompiledPlan.PreviewReads"/>
     public List<PlannedStep> Reads { get; } = [];
 
     private CredentialFileDetector CredentialFiles => field ??= new(request.Policy.CredentialFiles);
+
+    private int WaveChangeCount { get; } = steps.Count(entry => entry is { Step.Wave: not null, Planned.IsChange: true });
 
     private bool CanEstimate => request is { IsUnattended: false, DeclinesDiff: false }
         && steps[0].Planned.StepId != SqlScript.PrecheckStepId
@@ -37,17 +44,33 @@ internal sealed class PreviewStage(CompileRequest request, List<(PlannedStep Pla
             var (step, source) = steps[number - 1];
             if (step is not { IsChange: true, EnforceReadOnly: false } || TargetKinds.Find<IPreviewPlanner>(source) is not { } inspector)
                 continue;
-            var binder = request.IsAdHoc ? inspector as IBindingInspector : null;
-            if (binder?.PlanPreview(step, CreateScope(step, firstStep: 1, isEstimate: false)) is { } inspected)
+            var binder = CanInspect(step, source, firstStep) ? inspector as IBindingInspector : null;
+            // A preview step runs ahead of all changes.
+            var firstPending = step.Preview is null ? Math.Min(firstStep, number) : 1;
+            if (binder?.PlanPreview(step, CreateScope(step, firstPending, isEstimate: false)) is { } inspected)
                 AddInspection(binder.Bind(inspected, source, request), step, source);
             else if (firstStep <= number && CanEstimate && NeedsEstimate(step, source) && !DependsOnItems(firstStep, number))
                 AddEstimate(inspector, step, firstStep);
         }
     }
 
+    /// <summary>Returns whether the step's command is final at its approval, and runs once. A cleanup runs whatever has happened.</summary>
+    private bool CanInspect(PlannedStep step, RunbookStep source, int firstStep)
+    {
+        if (request.Intent.IsAwaited)
+            return true;
+
+        // Approvers see the waves of a rolling update as one step, so all are held to their previews or none.
+        var isWithinLimit = source.Wave is null ? _inspectionCount < MaxInspections : WaveChangeCount <= MaxInspections;
+        return !request.IsPreapproved && isWithinLimit && firstStep <= step.Number && !source.IsCheck
+            && step is { Preview: null, Undo: null, RollbackOf: null, Loop: null, IsCleanup: false, Omitted: null }
+            && step.Template is null or { Command: null, Cwd: null }
+            && step.Credentials.All(use => use.SealedValue is null);
+    }
+
     /// <summary>A rolling update is estimated on its first hosts. A command with values from earlier steps is not known yet.</summary>
     private static bool NeedsEstimate(PlannedStep step, RunbookStep source) =>
-        step is { Preview: null, Undo: null, Template: null or { Command: null } }
+        step is { Preview: null, DeclinesPreview: false, Undo: null, Template: null or { Command: null } }
         && source is { IsCheck: false, Wave: null or { Round: 0 } };
 
     /// <summary>An estimate reads the command with all items, which lacks the order of nested steps and each item's directory or condition.</summary>
@@ -60,6 +83,7 @@ internal sealed class PreviewStage(CompileRequest request, List<(PlannedStep Pla
         if (!inspected.Credentials.Except(step.Credentials).All(use => request.HasCredential(use.Id)))
             return;
         steps[step.Number - 1] = (inspected, source);
+        _inspectionCount++;
         if (inspected.Preview is not { } preview)
             return;
 

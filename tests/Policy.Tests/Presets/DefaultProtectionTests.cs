@@ -1,0 +1,119 @@
+using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.AdHoc;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Presets;
+
+/// <summary>Tests the preview and the undo that a step on hosts gets without asking for them.</summary>
+public sealed class DefaultProtectionTests
+{
+    private const string Edit = "{hosts: web-1, command: sed -i s/a/b/ /srv/a.conf}";
+
+    [Theory]
+    [InlineData(Edit)]
+    [InlineData("{hosts: web-1, command: 'rm /srv/*.tmp'}")]
+    [InlineData("{hosts: web-1, become: root, command: 'chmod 600 /srv/*.key'}")]
+    public void RunbookStep_IsBoundAndSaved_WithTheSameApproversAndFailure(string step)
+    {
+        var request = CreateRequest(step);
+        var plain = TeamPlanFixture.Compile(request with { InspectsChanges = false });
+
+        var plan = TeamPlanFixture.Compile(request);
+
+        var planned = plan.Steps.ShouldHaveSingleItem();
+        planned.Inspection.ShouldNotBeNull().IsBinding.ShouldBeTrue();
+        Describe(planned).ShouldBe(Reversal.Exact);
+        (planned.Rollback, planned.OnFailure, planned.Irreversible).ShouldBe((null, OnFailure.Pause, true));
+        TeamPlanFixture.DescribeApprovals(plan).ShouldBe(TeamPlanFixture.DescribeApprovals(plain));
+    }
+
+    [Theory]
+    [InlineData(EnvironmentProfile.DevFlex)]
+    [InlineData(EnvironmentProfile.StagingStandard)]
+    public void Command_OutsideProd_IsSavedWithoutARollback(EnvironmentProfile profile)
+    {
+        var runbook = AdHocRunbookBuilder.BuildRunbook(new("touch /srv/a") { Hosts = ["web-1"] }, out _)!;
+
+        var step = TeamPlanFixture.Compile(TeamPlanFixture.CreateRequest([Edit], profile) with { Runbook = runbook, InspectsChanges = true }).Steps[0];
+
+        (step.OfferedUndo is not null, step.Rollback, step.OnFailure).ShouldBe((true, null, OnFailure.Fail));
+    }
+
+    [Theory]
+    [InlineData("{hosts: web-1, command: sed -i s/a/b/ /srv/a.conf, irreversible: true}")]
+    [InlineData("{hosts: web-1, command: sed -i s/a/b/ /srv/a.conf, rollback: {command: sed -i s/b/a/ /srv/a.conf}}")]
+    public void DeclinedOrWrittenUndo_IsBoundButNotSaved(string step)
+    {
+        var planned = TeamPlanFixture.Compile(CreateRequest(step)).Steps[0];
+
+        (planned.SavesChanges, planned.Inspection!.IsBinding).ShouldBe((false, true));
+    }
+
+    [Fact]
+    public void DeclinedPreview_BindsNothing_AndApproversSeeThat()
+    {
+        var compiled = PlanCompiler.Compile(CreateRequest("{hosts: web-1, command: 'rm /srv/*.tmp', preview: none}"));
+
+        var step = compiled.Plan!.Steps.ShouldHaveSingleItem();
+        (step.Inspection!.IsBinding, step.HostChange!.Probe, compiled.Estimates.Length).ShouldBe((false, null, 0));
+        PlannedStepFields.GetDisplayValues(step).Single(field => field.Name == "preview").Value.ShouldStartWith("none");
+        Describe(step).ShouldBe(Reversal.Partial);
+    }
+
+    [Theory]
+    [InlineData("{hosts: web-1, command: /srv/prepare, irreversible: true}", false)]
+    [InlineData("{hosts: web-2, command: /srv/prepare, irreversible: true}", true)]
+    [InlineData(Edit, true)]
+    [InlineData("{hosts: web-1, command: sed -i s/x/y/ /srv/a.conf, on_failure: continue}", false)]
+    [InlineData("{hosts: web-1, for_each: [x, y], command: 'sed -i s/{{item}}/z/ /srv/a.conf'}", false)]
+    public void EarlierStep_LeavesAnEstimate_OnlyIfItsEffectOnTheFileIsUnknown(string first, bool isBinding) =>
+        TeamPlanFixture.Compile(CreateRequest(first, Edit)).Steps[1].Inspection!.IsBinding.ShouldBe(isBinding);
+
+    [Fact]
+    public void Wildcard_AfterAStepThatChangesItsList_IsUndoneOnlyInPart()
+    {
+        var request = CreateRequest("{hosts: web-1, command: /srv/prepare, irreversible: true}", "{hosts: web-1, command: 'rm /srv/*.tmp'}");
+
+        Describe(TeamPlanFixture.Compile(request).Steps[1]).ShouldBe(Reversal.Partial);
+    }
+
+    [Fact]
+    public void PreapprovedRun_GetsNeither()
+    {
+        var request = CreateRequest(Edit);
+
+        var plan = TeamPlanFixture.Compile(request with { IsPreapproved = true });
+
+        plan.Digest.ShouldBe(TeamPlanFixture.Compile(request with { InspectsChanges = false }).Digest);
+    }
+
+    [Theory]
+    [InlineData(EnvironmentProfile.ProdStandard)]
+    [InlineData(EnvironmentProfile.DevFlex)]
+    public void ScheduledRun_GetsBoth_OnlyIfItWaitsForAPerson(EnvironmentProfile profile)
+    {
+        var request = CreateRequest(profile, Edit) with { IsUnattended = true };
+
+        var plan = TeamPlanFixture.Compile(request);
+
+        var waits = profile == EnvironmentProfile.ProdStandard;
+        plan.Gates.Any(gate => !gate.Automatic).ShouldBe(waits);
+        (plan.Steps[0].SavesChanges, plan.Steps[0].Inspection is not null).ShouldBe((waits, waits));
+    }
+
+    private static Reversal Describe(PlannedStep step) => StepEffectAnalyzer.Describe(step, PreviewCoverage.None).Reversal;
+
+    private static CompileRequest CreateRequest(params string[] steps) => CreateRequest(EnvironmentProfile.ProdStandard, steps);
+
+    private static CompileRequest CreateRequest(EnvironmentProfile profile, params string[] steps) =>
+        TeamPlanFixture.CreateRequest(steps, profile) with
+        {
+            Policy = PolicyData.Load("preset: team", out _)!,
+            WasSavedAsWritten = true,
+            InspectsChanges = true,
+        };
+}
