@@ -20,7 +20,7 @@ IScenario[] optional =
     new TeamAccessScenario(), new FileUploadScenario(), new RunSearchScenario(), new ComposePreviewScenario(), new KubernetesPreviewScenario(),
     new IdleUsageScenario(), new KubernetesProxyScenario(), new RepeatedCommandScenario(), new WrapScenario(),
     new PlaybookScenario(), new SqlQueryScenario(), new CloudReadScenario(),
-    new QueueScenario(), new LoopScenario(), new SqlExportScenario(),
+    new QueueScenario(), new LoopScenario(), new SqlExportScenario(), new ProtectedEditScenario(),
 ];
 
 var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(optional).Select(s => s.Name));
