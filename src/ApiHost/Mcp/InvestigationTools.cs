@@ -33,7 +33,7 @@ internal sealed class InvestigationTools(InProcessApiClient api, McpSessionWaite
             string? request_id = null,
         [Description("How many seconds to wait: up to 50, or up to 600 if the client supports progress notifications. Call get_run to keep waiting.")]
             long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress,
-        [Description("Holds a Kubernetes change to its dry run. Changes on hosts are always previewed.")] bool diff = false)
+        [Description("Makes the preview a separate step. Changes are previewed either way.")] bool diff = false)
     {
         if (commands.Length == 0) return ToolResultFactory.ForInvalidArgument("commands", "must have at least one command");
         var body = commands[0].ToJson();

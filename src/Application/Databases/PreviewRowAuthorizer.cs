@@ -31,19 +31,22 @@ public sealed class PreviewRowAuthorizer(
     /// <summary>Returns whether an actor who may see the database's results may already see those of this step.</summary>
     public async Task<bool> CanSeeRowsAsync(Actor actor, SessionView run, StepView step, CancellationToken cancellationToken)
     {
-        if (step is not { Database: { } database, ServesStep: { } change } || step.Command.Argv is [SqlScript.PrecheckCommand])
+        var unnumbered = SqlResultService.FindShownPreview(step);
+        if (step.Database is not { } database || (step.ServesStep ?? unnumbered?.StepNumber) is not { } change)
+            return true;
+        if (step.Command.Argv is [SqlScript.PrecheckCommand])
             return true;
         if (actor.HasRole(Roles.Auditor) && actor.Person != (run.RequestedByOwner ?? run.RequestedBy))
             return true;
         var policy = policies.GetForTenant(actor.Tenant);
         var allowsReads = databases.GetItems(actor.Tenant).GetValueOrDefault(database.Name) is { AutoApproveReads: true };
         return !policy.AsksForQueries(run.Environment, allowsReads)
-            || await IsApprovedOrApproverAsync(actor, run, step, change, cancellationToken)
+            || await IsApprovedOrApproverAsync(actor, run, unnumbered?.StartedAt ?? step.StartedAt, change, cancellationToken)
             || await HasReadGrantAsync(actor, run, database.Name, policy, cancellationToken);
     }
 
     private async Task<bool> IsApprovedOrApproverAsync(
-        Actor actor, SessionView run, StepView preview, int change, CancellationToken cancellationToken)
+        Actor actor, SessionView run, DateTimeOffset? previewedAt, int change, CancellationToken cancellationToken)
     {
         // A standing approval leaves no request.
         if (run.Steps.Any(step => step.StepNumber == change && step.State is StepState.Succeeded or StepState.RolledBack))
@@ -51,7 +54,7 @@ public sealed class PreviewRowAuthorizer(
         foreach (var request in await approvals.ListBySessionAsync(actor.Tenant, run.SessionId, cancellationToken))
         {
             // An earlier approval does not cover the rows of a repeated preview.
-            if (request.State == ApprovalState.Approved && request.StepNumbers.Contains(change) && request.RequestedAt >= preview.StartedAt)
+            if (request.State == ApprovalState.Approved && request.StepNumbers.Contains(change) && request.RequestedAt >= previewedAt)
                 return true;
             if (DatabaseAccessRules.IsApprover(actor, request) || await votes.GetVoteErrorCodeAsync(request, actor) is null)
                 return true;

@@ -24,6 +24,13 @@ public sealed class SqlResultService(
 {
     private readonly SavedObjectCipher _cipher = new(values, "sql-results");
 
+    /// <summary>Returns the preview without a step number whose rows are the step's result until it runs, or null.</summary>
+    internal static InspectionView? FindShownPreview(StepView step)
+    {
+        var isAhead = step is { State: StepState.Pending or StepState.AwaitingApproval or StepState.Approved } or { Reason: StepReason.Rejected };
+        return isAhead && step.Inspection?.StepNumber == step.StepNumber ? step.Inspection : null;
+    }
+
     /// <summary>Returns a page of the step's latest attempt or rollback, if the reader is allowed to see it. Every request is audited.</summary>
     /// <param name="databases">The current inventory. A server that only runs a worker has none, and only stores pages.</param>
     /// <param name="grant">The grant that approved the run, whose voters count as the run's approvers.</param>
@@ -45,7 +52,7 @@ public sealed class SqlResultService(
                 ApiError.DatabaseForbidden, $"Only the groups of the database {database.Name}, this run's approvers and auditors can see this result.");
 
         var id = new SavedObjectId(actor.Tenant, run, step.StepNumber, long.MaxValue);
-        var start = SavedObject.GetPosition(step.Attempt, 0);
+        var start = SavedObject.GetPosition(FindShownPreview(step)?.Attempt ?? step.Attempt, 0);
         if (isRollback)
         {
             var last = Math.Max(SqlResultPage.RollbackOffset, (await store.FindPreviousAsync(id, cancellationToken))?.Position ?? 0);
@@ -61,8 +68,7 @@ public sealed class SqlResultService(
         var isRunning = view.Steps.FirstOrDefault(s => s.StepNumber == request.StepNumber) is { Database: not null } step
             && (request.Position > SqlResultPage.RollbackOffset
                 ? view.State == SessionState.Rollback
-                : view.State == SessionState.Executing && view.CurrentStep == step.StepNumber
-                    && SavedObject.GetAttempt(request.Position) == step.Attempt);
+                : view.State == SessionState.Executing && IsRunning(view, step, SavedObject.GetAttempt(request.Position)));
         if (!isRunning)
             return Refusal.Create(ApiError.StaleAssignment, $"This attempt of step {request.StepNumber} is not running on a database.");
         try
@@ -76,6 +82,10 @@ public sealed class SqlResultService(
             return Refusal.Create(ApiError.CredentialError, error.Message);
         }
     }
+
+    private static bool IsRunning(SessionView view, StepView step, long attempt) => PlannedInspection.IsAttempt(attempt)
+        ? step.Inspection is { State: StepState.Running } preview && preview.Attempt == attempt
+        : view.CurrentStep == step.StepNumber && step.Attempt == attempt;
 
     private async Task<EditResult<SqlResultPage>> LoadPageAsync(SavedObjectId id, CancellationToken cancellationToken)
     {

@@ -174,11 +174,17 @@ internal static partial class ApprovalRequestPrinter
     {
         // A change that cannot be saved has only counts.
         var isUnsaved = approval.Steps.All(step => step is { Rollback.Automatic: true, Effect.Reversal: "none" });
-        var previews = approval.Findings.Split().Previews.FindAll(preview => !approval.IsEstimate(preview));
+        var previews = approval.Findings.Split().Previews.FindAll(approval.MayHaveRows);
         if (isUnsaved || previews.Count == 0)
             return;
+        var hasRows = false;
         foreach (var preview in previews)
-            await new SqlResultPrinter(call).PrintExcerptAsync(approval.SessionId, preview.StepNumber);
-        call.Printer.PrintLine($"  to see all rows: {CliExecutable.Name} run result {approval.SessionId}");
+        {
+            var mayOnlyCount = approval.StepNumbers.Contains(preview.StepNumber);
+            hasRows |= await new SqlResultPrinter(call).PrintExcerptAsync(approval.SessionId, preview.StepNumber, mayOnlyCount);
+        }
+
+        if (hasRows)
+            call.Printer.PrintLine($"  to see all rows: {CliExecutable.Name} run result {approval.SessionId}");
     }
 }

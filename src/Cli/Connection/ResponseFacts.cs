@@ -48,9 +48,16 @@ internal static class ResponseFacts
         return ([.. groups[true].Reverse()], [.. groups[false]]);
     }
 
-    /// <summary>An estimate has no rows, and the approval does not hold the step to it.</summary>
+    /// <summary>The approval does not hold a step to an estimate.</summary>
     internal static bool IsEstimate(this Models.ApprovalItem request, Models.StepFinding preview) =>
         preview.IsEstimate || request.Steps.Any(step => step.StepNumber == preview.StepNumber && step.Inspection.IsEstimate);
+
+    /// <summary>Returns whether a preview can have stored rows. One without a step number may only have checked its SQL.</summary>
+    internal static bool MayHaveRows(this Models.ApprovalItem request, Models.StepFinding preview)
+    {
+        var owners = request.Steps.Where(step => step.StepNumber == preview.StepNumber && step.Inspection.Exists);
+        return owners.All(step => step.Connector == "database" && (step.Effect.Preview != "none" || step.Inspection.IsCompleteEstimate));
+    }
 
     private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 

@@ -26,7 +26,7 @@ internal static class RunResultCommand
             var run = await call.Client.Executions[call.GetValue(id)].GetAsync(call.CancellationToken);
             // Scripts expect a command to be step 1.
             var number = call.GetValue(step) == 1 && run.Steps.Any(IsPassedCheck) ? 2 : call.GetValue(step);
-            var steps = run.Steps.Where(s => HasRunSql(s) && (number ?? s.StepNumber) == s.StepNumber).ToList();
+            var steps = run.Steps.Where(s => (HasRunSql(s) || HasPreviewedRows(s)) && (number ?? s.StepNumber) == s.StepNumber).ToList();
             var hasResult = false;
             var exitCode = ExitCodes.Ok;
             foreach (var selected in steps)
@@ -49,6 +49,10 @@ internal static class RunResultCommand
         run.Steps.Any(HasRunSql) ? $"rows and database messages: {CliExecutable.Name} run result {run.SessionId}" : null;
 
     private static bool HasRunSql(StepView step) => step is { Connector: "database", Outcome.Length: > 0 } && !IsPassedCheck(step);
+
+    /// <summary>Until a step runs, its result is that of its preview.</summary>
+    private static bool HasPreviewedRows(StepView step) =>
+        step is { Connector: "database", State: "awaiting_approval", Inspection.State: "succeeded" } && step.Inspection.StepNumber == step.StepNumber;
 
     private static bool IsPassedCheck(StepView step) => step is { Command.Text: SqlScript.PrecheckCommand, Outcome: "succeeded" };
 }

@@ -21,6 +21,7 @@ internal sealed class SqlCommand
     private readonly Option<string?> _timeout = new("--timeout") { Description = "Timeout, such as 5m (default: 30s, or 1h for a change)", HelpName = "TIME" };
     private readonly Option<string?> _rollback = new("--rollback") { Description = "SQL that rolls back the change (default: auto, if the database allows previews)", HelpName = "SQL" };
     private readonly Option<string?> _noRollback = new("--no-rollback") { Description = "Reason why the change has no rollback", HelpName = "TEXT" };
+    private readonly Option<bool> _noDiff = new("--no-diff") { Description = "Show approvers no preview, and change whichever rows match" };
     private readonly Option<int?> _maxRows = new("--max-rows") { Description = "Commit nothing if more rows than this change", HelpName = "N" };
     private readonly Option<bool> _expanded = new("--expanded", "-x") { Description = "Print one value per line" };
     private readonly Option<bool> _detach = new("--detach") { Description = "Show the preview, and do not wait for the approval" };
@@ -39,7 +40,7 @@ internal sealed class SqlCommand
         var command = new Command("sql", "Query or change a database\nRows go to standard output. Ctrl-C stops the statement on the server.")
         {
             sql._database, sql._sql, sql._text, sql._file, sql._ticket, sql._environment, sql._reason, sql._timeout, sql._rollback, sql._noRollback,
-            sql._maxRows, sql._secrets.Typed, sql._secrets.Files, sql._expanded, sql._detach, SqlResultPrinter.CreateCsvOption(),
+            sql._noDiff, sql._maxRows, sql._secrets.Typed, sql._secrets.Files, sql._expanded, sql._detach, SqlResultPrinter.CreateCsvOption(),
         };
         command.Validators.Add(result =>
         {
@@ -67,6 +68,7 @@ internal sealed class SqlCommand
             Timeout = call.GetValue(_timeout),
             Rollback = call.GetValue(_rollback),
             NoRollback = call.GetValue(_noRollback),
+            DeclinesDiff = call.GetValue(_noDiff),
             MaxRows = call.GetValue(_maxRows),
             Secrets = await _secrets.UploadAsync(call, path),
         };

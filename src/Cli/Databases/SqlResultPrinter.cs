@@ -71,7 +71,8 @@ internal sealed class SqlResultPrinter(ApiCommandContext call, bool isExpanded =
     }
 
     /// <summary>Prints the first changed rows of each table in a preview, if the user may see them.</summary>
-    internal async Task PrintExcerptAsync(long run, long step)
+    /// <param name="isOptional">Whether to print nothing and return false if the preview has no result.</param>
+    internal async Task<bool> PrintExcerptAsync(long run, long step, bool isOptional = false)
     {
         const int MaxLinesPerTable = 40;
         try
@@ -88,10 +89,16 @@ internal sealed class SqlResultPrinter(ApiCommandContext call, bool isExpanded =
                 call.Printer.PrintLine("The approval also covers rows that are not shown here.");
             call.Printer.PrintLine("");
         }
+        catch (CliFailureException error) when (isOptional && error.Code == ApiError.NoResult)
+        {
+            return false;
+        }
         catch (CliFailureException error) when (error.Code == ApiError.NoResult || error.Code == ApiError.DatabaseForbidden)
         {
             call.Printer.PrintLine($"  no rows to show: {error.Message}");
         }
+
+        return true;
     }
 
     private void PrintMessages(SqlResultPage page)

@@ -21,6 +21,8 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
 
     internal string? NoRollback { get; init; }
 
+    internal bool DeclinesDiff { get; init; }
+
     internal int? MaxRows { get; init; }
 
     /// <summary>The uploaded secret values of the first text.</summary>
@@ -48,7 +50,7 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
             Rollback = Rollback,
             NoRollback = NoRollback,
             MaxRows = MaxRows,
-            Diff = true,
+            Diff = !DeclinesDiff,
         };
     }
 

@@ -75,7 +75,7 @@ internal static class RunRecordPrinter
             printer.PrintIndented(preview.Output.ExpandTabs());
             if (preview.HasMore)
                 printer.PrintLine($"    to see the rest: {CliExecutable.Name} run logs {run.SessionId} --step {preview.StepNumber}");
-            if (run.Steps.Any(step => step.StepNumber == preview.StepNumber && step.Connector == "database"))
+            if (!preview.IsEstimate && run.Steps.Any(step => step.StepNumber == preview.StepNumber && step.Connector == "database"))
                 await PrintRowsAsync(call, run, preview);
         }
 

@@ -11,8 +11,12 @@ namespace Cavra.Actors.Grains.Sessions;
 internal static class SessionShellStateGuard
 {
     /// <summary>Returns the scope of the key that workers lease for a step's shell state or row hashes, or null if it has neither.</summary>
-    public static string? GetKeyScope(Session session, PlannedStep step) =>
-        step.CapturesRows ? $"rows/{step.Undo?.Run ?? session.Id}" : step.Terminal is null ? null : step.Terminal.Scope ?? $"run/{session.Id}";
+    public static string? GetKeyScope(Session session, PlannedStep step)
+    {
+        if (step is { CapturesRows: true } or { Database: { AllowPreviews: true, CanWrite: true } })
+            return $"rows/{step.Undo?.Run ?? session.Id}";
+        return step.Terminal is null ? null : step.Terminal.Scope ?? $"run/{session.Id}";
+    }
 
     /// <summary>
     /// Decrypts the values that a worker recovered from its journal, and marks the values that this server cannot store as unavailable. The

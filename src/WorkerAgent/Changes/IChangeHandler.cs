@@ -21,8 +21,12 @@ internal interface IChangeHandler
     Task<StepExecutionResult?> CheckAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
         Task.FromResult<StepExecutionResult?>(null);
 
-    /// <summary>Performs the step's <see cref="PlannedStep.Inspection"/>. Nobody has approved the command, so it must have no effect.</summary>
-    Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken);
+    /// <summary>
+    /// Performs a preview without a step number (<see cref="PlannedStep.Inspection"/>). Nobody has approved the command, so it must have no
+    /// effect. On a single target, a result without outputs is only an estimate.
+    /// </summary>
+    Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
+        PreviewAsync(invocation, cancellationToken);
 
     /// <summary>
     /// Finds out what the command would change, without changing it. The output is the text for approvers, and

@@ -81,7 +81,7 @@ internal sealed class PreviewDriftChecker(StepExecution step, StepOutputPump pum
         ComputeDigests(preview).Contains(FindInspectedDigest(host) ?? GetPreviewedDigest(host), StringComparer.Ordinal);
 
     private string? FindInspectedDigest(string? host) => step.ChangeScope is { ApprovedEffects: { IsDefault: false } effects }
-        ? effects.FirstOrDefault(effect => effect.Name == host)?.Value
+        ? effects.FirstOrDefault(effect => effect.Name == (host ?? HostChangeScope.SingleTarget))?.Value
         : null;
 
     private string GetPreviewedDigest(string? host)

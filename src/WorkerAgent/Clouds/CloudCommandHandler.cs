@@ -19,8 +19,6 @@ internal sealed class CloudCommandHandler(StepCommandRunner commands, NetworkTar
 
     public bool CanHandle(StepExecution step) => PlannedCloud.From(step.Planned?.Target) is not null;
 
-    public Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken) => throw CreateUnsupported();
-
     public Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken) => throw CreateUnsupported();
 
     public Task<StepExecutionResult> RestoreAsync(CommandInvocation invocation, CancellationToken cancellationToken) => throw CreateUnsupported();

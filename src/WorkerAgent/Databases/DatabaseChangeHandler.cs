@@ -19,15 +19,29 @@ namespace Cavra.Actors.WorkerAgent.Databases;
 /// </summary>
 internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkTargetResolver targets, TimeProvider time) : IChangeHandler
 {
+    /// <summary>A preview locks rows, so one that nobody asked for does not get all the time of its step.</summary>
+    private static readonly TimeSpan PreviewTimeout = TimeSpan.FromMinutes(1);
+
     private delegate Task<StepExecutionResult> DatabaseWork(DatabaseStepContext context, CancellationToken cancellationToken);
 
     public bool CanHandle(StepExecution step) => step.Planned?.Database is not null;
 
     public Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
-        // The server's messages can quote values, and nobody has approved a read.
-        var withoutResult = invocation with { Step = invocation.Step with { SaveResultPage = _ => Task.CompletedTask } };
-        return RunAsync(withoutResult, (context, token) => new SqlPrechecker(context).InspectAsync(token), cancellationToken);
+        var step = invocation.Step;
+        var inspection = step.Planned!.Inspection!;
+        if (SqlScript.IsCheck(inspection.Command) || !step.Planned.Database!.AllowPreviews || step.ShellStateKey.IsEmpty)
+        {
+            // The server's messages can quote values, and nobody has approved a read.
+            var withoutResult = invocation with { Step = step with { SaveResultPage = _ => Task.CompletedTask } };
+            return RunAsync(withoutResult, (context, token) => new SqlPrechecker(context).InspectAsync(null, token), cancellationToken);
+        }
+
+        if (UnsavedRowRunner.TryRepeatPreview(step) is { } approved)
+            return Task.FromResult(approved);
+        var limit = inspection.IsEstimate ? StepEstimate.Timeout : PreviewTimeout;
+        var limited = step with { Timeout = step.Timeout < limit ? step.Timeout : limit };
+        return RunAsync(invocation with { Step = limited }, TryRowsAsync, cancellationToken);
     }
 
     public Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
@@ -43,6 +57,8 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
 
     private DatabaseWork SelectWork(StepExecution step) => step switch
     {
+        { IsRollback: false, ApprovedPreview: RowPreview, Planned.Rollback: not { Automatic: true } } => ChangeRowsAsync,
+        { IsRollback: false, Planned.OfferedUndo: not null } => SaveIfPossibleAsync,
         { IsRollback: false, Planned.CapturesRows: true, ChangeScope: not { CanRunUnsaved: true } } => ChangeRowsAsync,
         _ when SqlScript.IsPrecheck(step.Command) => (context, cancellationToken) => new SqlPrechecker(context).CheckAsync(cancellationToken),
         _ when SqlScript.IsCheck(step.Command) => DatabaseChecker.CheckAsync,
@@ -51,7 +67,48 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
         _ => (context, cancellationToken) => SqlScriptRunner.RunAsync(context, time, cancellationToken),
     };
 
+    /// <summary>Previews the rows of a step that has no preview step. A failure is only a warning.</summary>
+    private async Task<StepExecutionResult> TryRowsAsync(DatabaseStepContext context, CancellationToken cancellationToken)
+    {
+        var trial = await ChangeRowsAsync(context, cancellationToken);
+        if (context.Invocation.Step.IsPreview || cancellationToken.IsCancellationRequested)
+            return trial;
+        var checker = new SqlPrechecker(context);
+        if (trial.Outcome != StepOutcome.Succeeded)
+            return await checker.InspectAsync(trial.Detail, cancellationToken);
+        await checker.WarnOfWrittenRollbackAsync(cancellationToken);
+        return trial;
+    }
+
+    /// <summary>Runs a change that has an offered undo, and no rows that it is held to.</summary>
+    private async Task<StepExecutionResult> SaveIfPossibleAsync(DatabaseStepContext context, CancellationToken cancellationToken)
+    {
+        var step = context.Invocation.Step;
+        var loss = "its rows were not saved";
+        if (step is { ChangeScope: not { CanRunUnsaved: true }, ShellStateKey.IsEmpty: false })
+        {
+            var saved = await CaptureRowsAsync(context, cancellationToken);
+            if (saved.Unsaved is not { } obstacle)
+                return saved;
+            loss = obstacle.Reason;
+            await context.Invocation.Pump.WriteStatusAsync($"{StepEffect.NoUndoLabel}: {loss}\n");
+        }
+
+        var result = await SqlScriptRunner.RunAsync(context, time, cancellationToken);
+        return result.IsUnchanged ? result : result with { Findings = new() { Loss = loss } };
+    }
+
     private async Task<StepExecutionResult> ChangeRowsAsync(DatabaseStepContext context, CancellationToken cancellationToken)
+    {
+        var result = await CaptureRowsAsync(context, cancellationToken);
+        if (result.Unsaved is not { } obstacle)
+            return result;
+        if (context.Invocation.Step.Planned is { IsDryRun: false, Database.IsUndoOptional: false })
+            return RowFailures.FromOutcome(null);
+        return await CountRowsAsync(context, obstacle, cancellationToken);
+    }
+
+    private async Task<StepExecutionResult> CaptureRowsAsync(DatabaseStepContext context, CancellationToken cancellationToken)
     {
         var typed = context;
         try
@@ -64,8 +121,7 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
             return RowFailures.MarkUnchanged(RowFailures.FromException(error, context.Results));
         }
 
-        var result = await RowStepRunner.RunAsync(typed, time, cancellationToken);
-        return result.Unsaved is { } obstacle ? await CountRowsAsync(context, obstacle, cancellationToken) : result;
+        return await RowStepRunner.RunAsync(typed, time, cancellationToken);
     }
 
     private static async Task<StepExecutionResult> CountRowsAsync(

@@ -26,7 +26,7 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, ImmutableArra
     private readonly SqlStatementRunner _runner = new(context, session);
     private readonly StringBuilder _output = new();
     private readonly bool _hasOneAction = statements.Count(statement => !SqlScript.IsSetting(statement, context.Database.IsPostgres)) == 1;
-    private readonly ApprovedRowCount? _approvedRows = UnsavedRowRunner.FindApprovedRows(context.Invocation.Step.Planned!);
+    private readonly ApprovedRowCount? _approvedRows = UnsavedRowRunner.FindApprovedRows(context.Invocation.Step);
     private long _initialTotal;
     private PendingCommit? _commit;
     private bool _isCommitting;

@@ -40,17 +40,25 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         using var session = await OpenSessionAsync(step, invocation.Pump, cancellationToken);
         if (inspection.EnteredNamespace is { } entered)
             return await CheckPodAccessAsync(invocation, session, entered, cancellationToken);
-        var estimator = new KubernetesPreviewer(invocation, session, _effects.FindEarlier(step));
-        var result = await estimator.RunAsync(Programs, cancellationToken);
-        _effects.Store(step, estimator.Preview, result);
+        var previewer = new KubernetesPreviewer(invocation, session, _effects.FindEarlier(step));
+        var result = await previewer.RunAsync(Programs, cancellationToken);
+        if (step.IsPreview)
+            return result;
+        _effects.Store(step, previewer.Preview, result);
+        // An error may have hidden changes that the step needs.
+        if (result.HasPreviewGap)
+            result = result with { Outputs = default };
         if (result is not { Outcome: StepOutcome.Succeeded, Findings: { } findings })
             return result;
 
         if (session.Cluster.DeletesReplica)
             findings = findings with { IsSpareReplica = await SpareReplicaChecker.IsSpareAsync(step.Command, session, cancellationToken) };
 
-        var hasOnlyEndedPods = session.Cluster.DeletesPods && estimator.Preview.Notes?.EndedPodCount == estimator.Preview.Report.Changes.Count;
-        return result with { Findings = findings with { HasOnlyEndedPods = hasOnlyEndedPods && !result.HasPreviewGap } };
+        var hasOnlyEndedPods = session.Cluster.DeletesPods && previewer.Preview.Notes?.EndedPodCount == previewer.Preview.Report.Changes.Count;
+        if (!hasOnlyEndedPods || result.HasPreviewGap)
+            return result with { Findings = findings };
+        // Pods keep ending while the request waits, so the step is held to deleting ended pods instead of to their names.
+        return result with { Findings = findings with { HasOnlyEndedPods = true }, Outputs = default };
     }
 
     public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
@@ -58,7 +66,10 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         if (invocation.Step.Planned is { Undo: not null })
             return await UndoAsync(invocation, cancellationToken);
         using var session = await OpenSessionAsync(invocation.Step, invocation.Pump, cancellationToken);
-        var preview = new KubernetesPreviewRecorder(session.Client, session.Cluster);
+        var preview = new KubernetesPreviewRecorder(session.Client, session.Cluster)
+        {
+            Notes = ChangeNotes.ForPreview(invocation.Step, session),
+        };
         var result = await Programs.DryRunAsync(invocation, session, preview, (changes, _) => changes, cancellationToken);
         _effects.Store(invocation.Step, preview, result);
         if (result.Findings?.Refusal is { } refusal)
@@ -74,7 +85,7 @@ internal sealed class KubernetesChangeHandler(StepCommandRunner commands, ISandb
         _effects.Forget(step.WorkFolder);
         var mode = SelectMode(step);
         var findings = step.Planned is { OfferedUndo: not null } ? new FindingsCollector() : null;
-        var approvedChanges = step is { IsRollback: false, Planned.Preview.IsAuto: true }
+        var approvedChanges = step is { IsRollback: false, Planned.Preview.IsAuto: true } or { ApprovedPreview: PreviewReport }
             ? (step.ApprovedPreview as PreviewReport)?.Changes ?? []
             : null;
 

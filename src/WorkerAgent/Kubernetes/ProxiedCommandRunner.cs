@@ -36,7 +36,7 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
         var result = await RunAsync(dryRun, session, proxy, cancellationToken);
         var report = preview.Report;
         var findings = result.Outcome == StepOutcome.Succeeded
-            ? CreateFindings(step, preview)
+            ? CreateFindings(step, preview, session.Cluster.IsTyped)
             : result.Findings ?? await FindRefusalAsync(step, session, proxy, cancellationToken);
         return result with { Preview = report, HasPreviewGap = report.HasGap, Findings = findings };
     }
@@ -77,12 +77,12 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
         return session.AddToResult(CheckResult(result, step, proxy, session), step.Redactor);
     }
 
-    private static ChangeFindings? CreateFindings(StepExecution step, KubernetesPreviewRecorder preview)
+    private static ChangeFindings? CreateFindings(StepExecution step, KubernetesPreviewRecorder preview, bool isTyped)
     {
         var findings = preview.Notes?.Findings.ToFindings(step.Redactor.MaskText);
 
         // A typed call names its own objects, whatever runs before it. Any other command may depend on what earlier steps leave behind.
-        var isRepeatable = preview.AreEarlierChangesKnown || (findings is not null && PreviewCompletenessEvaluator.IsOneCall(step.Command));
+        var isRepeatable = preview.AreEarlierChangesKnown || (isTyped && PreviewCompletenessEvaluator.IsOneCall(step.Command));
         if (!isRepeatable || preview.Report.HasGap || KubeCommandText.MayBranch(step.Command) || preview.Footprint.Namespaces.IsDefault)
             return findings;
 
@@ -92,7 +92,7 @@ internal sealed class ProxiedCommandRunner(StepCommandRunner commands, ISandboxL
     private static async Task<ChangeFindings?> FindRefusalAsync(
         StepExecution step, KubernetesSession session, KubernetesProxy proxy, CancellationToken cancellationToken)
     {
-        if (proxy is not { Preview.Notes: not null, ForbiddenRequest: { } request } || cancellationToken.IsCancellationRequested)
+        if (!session.Cluster.IsTyped || proxy.ForbiddenRequest is not { } request || cancellationToken.IsCancellationRequested)
             return null;
         if (await new PermissionChecker(session.Client).IsAllowedAsync(request, cancellationToken) != false)
             return null;

@@ -30,7 +30,8 @@ public sealed class TypedKubePlanTests
         var step = compiled.Plan!.Steps.ShouldHaveSingleItem();
         step.OfferedUndo.ShouldNotBeNull().Reversal.ShouldBe(reversal);
         step.Rollback.ShouldBeNull();
-        compiled.Estimates.ShouldHaveSingleItem().Inspection.Command.Argv.ShouldNotContain(word => word.Contains("status", StringComparison.Ordinal));
+        var preview = step.Inspection ?? compiled.Estimates.ShouldHaveSingleItem().Inspection;
+        preview.Command.Argv.ShouldNotContain(word => word.Contains("status", StringComparison.Ordinal));
     }
 
     [Theory]

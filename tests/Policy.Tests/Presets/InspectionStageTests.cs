@@ -21,7 +21,7 @@ public sealed class InspectionStageTests
 
     [Theory]
     [InlineData(EditEach, "cat /srv/a.conf /srv/b.conf")]
-    [InlineData(Scale, "kubectl scale deployment web --replicas=3")]
+    [InlineData("{cluster: prod-eu, command: helm rollback web 3, irreversible: true}", "helm rollback web 3")]
     [InlineData(Update, @"\check")]
     public void RunbookStep_GetsAnEstimate_AndKeepsItsPlan(string step, string read)
     {
@@ -59,7 +59,6 @@ public sealed class InspectionStageTests
 
     [Theory]
     [InlineData(Scale, Scale, false)]
-    [InlineData("{cluster: prod-eu, command: kubectl scale deployment api --replicas=1, irreversible: true}", Scale, true)]
     [InlineData(Alter, Update, false)]
     [InlineData(Update, Update, true)]
     public void EarlierChange_MakesTheResultUnknown_OnlyIfItCanAffectIt(string first, string second, bool isKnown) =>

@@ -137,7 +137,7 @@ public sealed class MySqlRowSystemTests(DatabaseInstallationFixture fixture, ITe
     public async Task Delete_UnseenCascadeThatNoPreviewAnnounced_DoesNotRun()
     {
         await AddInvoicesAsync();
-        var step = "{sql: 'DELETE FROM orders', rollback: auto}";
+        var step = "{sql: 'DELETE FROM orders', preview: none, rollback: auto}";
         await fixture.Client.PutRunbookAsync($"rb-{_name}", $"database: {_name}\nsteps: [{step}]\n");
 
         await ApproveAsync(await fixture.Client.StartSessionAsync(_name, $"rb-{_name}", "prod-standard"), "paused");

@@ -369,24 +369,29 @@ public sealed partial class RowChangeSystemTests(DatabaseInstallationFixture fix
     }
 
     [Fact]
-    public async Task Update_EveryCaller_ShowsItsRows_ExceptThatARunbookIsOnlyChecked()
+    public async Task Update_EveryCaller_ShowsItsRows()
     {
-        // A sequence is not rolled back, so it counts the executions.
-        await fixture.QueryAsync("""
-            CREATE SEQUENCE updates OWNED BY accounts.id; GRANT USAGE ON updates TO writer;
-            CREATE OR REPLACE FUNCTION count_update() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM nextval('updates'); RETURN NEW; END$$
-            """);
         var table = new CallerTable(fixture.Installation, Client, "database", _name) { RunbookRollback = "irreversible: true" };
-        foreach (var caller in table.Callers.Where(caller => caller != "runbook"))
+        foreach (var caller in table.Callers)
         {
             await fixture.QueryAsync("UPDATE accounts SET plan = 'basic' WHERE id = 1");
             (await table.RunAsync(caller, Upgrade)).Review.ShouldMatch(@"(?s)- +1 +basic\n *\+ +1 +pro", caller);
         }
+    }
 
-        await fixture.QueryAsync("CREATE TRIGGER counted BEFORE UPDATE ON accounts FOR EACH ROW EXECUTE FUNCTION count_update()");
-        var outcome = await table.RunAsync("runbook", Upgrade);
+    [Fact]
+    public async Task Update_PreviewDeclined_RunsOnlyOnce()
+    {
+        // A sequence is not rolled back, so it counts the executions.
+        await fixture.QueryAsync("""
+            CREATE SEQUENCE updates OWNED BY accounts.id; GRANT USAGE ON updates TO writer;
+            CREATE OR REPLACE FUNCTION count_update() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM nextval('updates'); RETURN NEW; END$$;
+            CREATE TRIGGER counted BEFORE UPDATE ON accounts FOR EACH ROW EXECUTE FUNCTION count_update()
+            """);
+        var table = new CallerTable(fixture.Installation, Client, "database", _name) { RunbookRollback = "irreversible: true, preview: none" };
 
-        outcome.Review.ShouldContain("checked, but not run");
+        await table.RunAsync("runbook", Upgrade);
+
         (await fixture.QueryAsync("SELECT last_value FROM updates")).ShouldBe("1");
     }
 

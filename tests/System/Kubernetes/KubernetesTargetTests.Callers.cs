@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Callers;
 using Cavra.Actors.Testing.Kubernetes;
 
@@ -18,10 +19,41 @@ public sealed partial class KubernetesTargetTests
 
             outcome.Review.ShouldMatch(@"(?s)- +replicas: 2.*\+ +replicas: 5", caller);
             var hadPreviewStep = caller is "terminal" or "script" or "shell" or "console";
-            outcome.Review.Contains("Estimate", StringComparison.Ordinal).ShouldBe(!hadPreviewStep, caller);
+            outcome.Review.ShouldNotContain("Estimate", customMessage: caller);
             outcome.Run["steps"]!.AsArray().Count.ShouldBe(hadPreviewStep ? 2 : 1, caller);
             (await GetReplicasAsync(name)).ShouldBe(5);
         }
+    }
+
+    [RealKubernetesFact]
+    public async Task RunbookDeletion_ObjectArrivesAfterThePreview_StopsAndCanThenBeApprovedAndUndone()
+    {
+        var name = await fixture.Cluster.CreateNamespaceAsync();
+        var step = "{command: kubectl delete configmaps -l job=old, critical: true, on_failure: pause}";
+        await fixture.Client.PutRunbookAsync($"rb-{name}", $"cluster: dev-eu\nnamespace: {name}\nsteps: [{step}]");
+        await CreateAsync("seen");
+        var run = await fixture.Client.StartSessionAsync($"KUBE-{name}", $"rb-{name}", "dev-flex");
+        await fixture.Client.WaitForEventAsync(run, "approval.requested");
+        await CreateAsync("late");
+
+        await fixture.Client.ApproveStepAsync(run, 1);
+        if ($"{(await fixture.Client.GetSessionAsync(run))["steps"]![0]!["approval_policy"]}".StartsWith('2'))
+            await fixture.Client.ApproveStepAsync(run, 1, voter: "approver2");
+
+        string.Concat(await fixture.Client.WaitForPauseAsync(run)).ShouldContain("digest_mismatch");
+        (await ListAsync()).ShouldBe(["configmap/late", "configmap/seen"]);
+        await fixture.Client.SendDirectiveAsync(run, "retry");
+        await ApproveUntilCompletedAsync(run);
+        (await ListAsync()).ShouldBeEmpty();
+        var undo = JsonNode.Parse(await fixture.RunSuccessfulCliAsync("run", "undo", $"{run}", "-o", "json"))!;
+        await ApproveUntilCompletedAsync((long)undo["session_id"]!);
+        (await ListAsync()).ShouldBe(["configmap/late", "configmap/seen"]);
+
+        Task CreateAsync(string map) => fixture.Cluster.CreateAsync(
+            $"/api/v1/namespaces/{name}/configmaps", $$$"""{"metadata":{"name":"{{{map}}}","labels":{"job":"old"} } }""");
+
+        async Task<string[]> ListAsync() => (await fixture.Cluster.RunKubectlAsync(["-n", name, "get", "configmaps", "-l", "job=old", "-o", "name"]))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
     [RealKubernetesFact]

@@ -17,9 +17,6 @@ internal sealed class WorkFileChangeHandler(StepCommandRunner commands, int? own
 
     public bool CanHandle(StepExecution step) => true;
 
-    public Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken) =>
-        PreviewAsync(invocation, cancellationToken);
-
     public async Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
         using var scratch = new ScratchDirectory();

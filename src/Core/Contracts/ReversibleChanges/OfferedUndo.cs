@@ -11,7 +11,7 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.offered-undo"), Immutable]
 public sealed record OfferedUndo(Reversal Reversal, int LifetimeSeconds);
 
-/// <summary>The results of checking a typed change, or its dry run.</summary>
+/// <summary>The results of checking a change, or its dry run.</summary>
 [GenerateSerializer, Alias("cavra.change-findings"), Immutable]
 public sealed record ChangeFindings
 {

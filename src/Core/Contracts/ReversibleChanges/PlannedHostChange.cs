@@ -73,6 +73,9 @@ public sealed record HostChangeItem(string Action, string Target, string Name = 
 [GenerateSerializer, Alias("cavra.host-change-scope"), Immutable]
 public sealed record HostChangeScope(string RunKey)
 {
+    /// <summary>The name in <see cref="ApprovedEffects"/> for a step that does not run on hosts.</summary>
+    public const string SingleTarget = "";
+
     /// <summary>
     /// For a rollback, the automatic steps on the same hosts that remain to be rolled back. For a preview, those that will run before its step.
     /// </summary>

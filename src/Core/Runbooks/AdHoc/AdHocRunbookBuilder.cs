@@ -48,7 +48,7 @@ public static class AdHocRunbookBuilder
         var step = MarkRollback(CreateStep(command, text => text), command) with
         {
             CanExtendTimeout = request.IsAttended && command.Timeout is null,
-            TypedOptions = command.Cluster is null ? null : new(command.DefaultNamespace, command.Files, command.NoRollback is not null),
+            TypedOptions = command.Cluster is null ? null : new(command.DefaultNamespace, command.Files),
             SqlSecrets = command.Secrets,
             Login = command.Login,
             TypedFolder = command.Folder,

@@ -21,7 +21,9 @@ internal static class RowChangeDefaults
             return request.Runbook;
         var steps = request.Runbook.Steps;
         var lastPreviewed = request.OmitsLateRowPreviews ? steps.TakeWhile(step => !MayChangeDatabase(step)).Count() : steps.Length;
-        return request.Runbook with { Steps = [.. steps.Select((step, i) => IsEligible(step) ? AddDefaults(step, i <= lastPreviewed) : step)] };
+        return request.Runbook with { Steps = [.. steps.Select((step, i) => IsEligible(step) ? AddDefaults(step, HasPreview(step, i)) : step)] };
+
+        bool HasPreview(RunbookStep step, int index) => index <= lastPreviewed && !request.DeclinesPreview(step);
 
         bool IsEligible(RunbookStep step) =>
             step is { Database: { } name, Rollback: null or { IsAutomatic: true }, Irreversible: false, Wave: null }

@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 
@@ -26,6 +27,16 @@ internal static class RowChangeDetector
             + "The step can also have queries that call only known functions, and settings such as lock_timeout.";
     }
 
+    /// <summary>Returns whether the step's SQL can be run and rolled back although its author did not ask for that.</summary>
+    public static bool CanTryUnasked(PlannedStep step)
+    {
+        if (step is not { Database: { AllowPreviews: true, CanWrite: true } database, Undo: null } || !IsRowChange(step.Command, database.Url))
+            return false;
+        // Trials would repeat whatever an unknown function does outside the transaction.
+        var sql = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, step.Command).Argv[^1];
+        return database.IsPostgres ? SqlRowScript.ChangesOnlyRows(sql) : MySqlRowScript.ChangesOnlyRows(sql);
+    }
+
     /// <summary>Returns whether the SQL of a step that is not planned yet seems to change rows, whatever its inputs are.</summary>
     public static bool IsRowChange(RunbookStep step) => IsRowChange(SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]));
 
@@ -38,6 +49,17 @@ internal static class RowChangeDetector
     {
         var statements = SqlScript.Parse(command, isPostgres: true, out _);
         return statements.Any(ChangesRows) && statements.All(statement => ChangesRows(statement) || SqlRowScript.IsSettingOrQuery(statement.Text));
+    }
+
+    /// <summary>Returns whether the step needs what its statements return, which capturing its rows would replace.</summary>
+    public static bool UsesOwnResult(PlannedStep step)
+    {
+        if (step is not { CapturesRows: false, Database: { } database })
+            return false;
+        if (step is { Outputs.IsDefaultOrEmpty: false } or { Expect.StdoutMatches: not null })
+            return true;
+        var tokens = SqlTokenizer.Tokenize(step.Command.Argv[0], SqlScript.GetDialect(database.IsPostgres)).Items;
+        return tokens.Any(token => token is { Kind: SqlTokenKind.Word, Text: "returning" });
     }
 
     private static bool ChangesRows(SqlStatement statement)

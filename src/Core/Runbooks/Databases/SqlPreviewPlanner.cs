@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
-/// <summary>Checks the syntax and privileges of SQL before the approval. Only <c>preview: auto</c> executes it.</summary>
+/// <summary>Previews the rows of a change before the approval. Other SQL is only checked for its syntax and privileges.</summary>
 internal sealed class SqlPreviewPlanner : IPreviewPlanner
 {
     private static readonly StepCommand CheckCommand = new() { Argv = [SqlScript.PrecheckCommand] };
@@ -38,12 +38,28 @@ internal sealed class SqlPreviewPlanner : IPreviewPlanner
         };
     }
 
-    public PlannedStep? PlanPreview(PlannedStep step, PreviewContext scope)
+    public bool CanBind(PlannedStep step, RunbookStep source, PreviewContext context) => context.CanBindSingleTarget(step, source)
+        && context.EarlierChanges.All(earlier => IsIndependent(step, earlier))
+        && !RowChangeDetector.UsesOwnResult(step);
+
+    public PlannedStep? PlanPreview(PlannedStep step, PreviewContext context)
     {
-        if (SqlScript.IsCheck(step.Command) || !scope.CanRead(CheckCommand))
+        var isSchemaKnown = !context.IsEstimate || context.EarlierChanges.All(KeepsSchema);
+        if (CanShowRows(step) && context.CanRead(step.Command))
+            return step with { Inspection = new() { Command = step.Command, IsBinding = isSchemaKnown } };
+        if (!context.IsEstimate || SqlScript.IsCheck(step.Command) || !context.CanRead(CheckCommand))
             return null;
-        return step with { Inspection = new() { Command = CheckCommand, IsBinding = scope.EarlierChanges.All(KeepsSchema) } };
+        return step with { Inspection = new() { Command = CheckCommand, IsBinding = isSchemaKnown } };
     }
+
+    /// <summary>Only a step with a number receives secret values.</summary>
+    private static bool CanShowRows(PlannedStep step) => step is { Database.Secrets: null, Loop: null }
+        && step.Credentials.All(use => use.SealedValue is null)
+        && RowChangeDetector.CanTryUnasked(step);
+
+    /// <summary>A command for another kind of target can reach the database by its own means.</summary>
+    private static bool IsIndependent(PlannedStep step, PlannedStep earlier) =>
+        !earlier.IsChange || (earlier.Database is { } other && other.Name != step.Database!.Name && other.Url != step.Database.Url);
 
     private static bool KeepsSchema(PlannedStep step) => step.Database?.IsPostgres == true && RowChangeDetector.IsRowChange(step.Command);
 }

@@ -47,7 +47,7 @@ public static class PlannedStepFields
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new(PlannedProbe.Field, FormattableString.Invariant($"{listStep}")));
         if (HostChangeItems.Describe(step) is { IsEmpty: false } restored)
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new(HostChangeItems.RestoredField, DescribeRestored(step, restored)));
-        if (step is { Inspection.IsForbidden: true } or { Inspection.ChecksUndo: false, Rollback.Automatic: true })
+        if (step is { Inspection.IsForbidden: true } or { Inspection.ChecksUndo: false, Rollback.Automatic: true, AllHosts.IsEmpty: false })
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(NotChecked);
         if (StepConnectorRegistry.GetForStep(step).GetDisplayNotice(step) is { } note)
             (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(note);

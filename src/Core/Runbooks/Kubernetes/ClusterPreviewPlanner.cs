@@ -1,11 +1,12 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Kubernetes;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Kubernetes;
 
-/// <summary>Inspects a change in a cluster before the approval, with a dry run or a check of its permission.</summary>
+/// <summary>Previews a change in a cluster before the approval, with a dry run or a check of its permission.</summary>
 internal sealed class ClusterPreviewPlanner : IPreviewPlanner
 {
     /// <summary>The verbs whose dry run enters no pod.</summary>
@@ -18,28 +19,34 @@ internal sealed class ClusterPreviewPlanner : IPreviewPlanner
     private static readonly string[] InspectedHelmVerbs = ["install", "upgrade", "rollback", "uninstall"];
     private static readonly string[] VerbsWithoutPermissions = ["exec", "scale", "rollout", "cordon", "uncordon", "drain"];
 
-    public PlannedStep? PlanPreview(PlannedStep step, PreviewContext scope)
+    /// <summary>An automatic retry follows a partial change, which no approved preview shows.</summary>
+    public bool CanBind(PlannedStep step, RunbookStep source, PreviewContext context) => context.CanBindSingleTarget(step, source)
+        && step.MaxRetries == 0
+        && DryRunPredictability.IsExact(step.Command)
+        && context.EarlierChanges.All(earlier => IsIndependent(step, earlier));
+
+    public PlannedStep? PlanPreview(PlannedStep step, PreviewContext context)
     {
         if (KubeCommandText.FindExecNamespace(step, step.Cluster!) is { } entered)
-            return PlanAccessCheck(step, entered, scope);
+            return PlanAccessCheck(step, entered, context);
 
         // A dry run gets neither the step's other credentials nor the variables of earlier steps.
         if (step.HasOutsideState || step.Credentials.Any(credential => credential.Id != step.Cluster!.Credential))
             return null;
         var command = KubeCommandText.RemoveWaits(step.Command);
-        if (!CanDryRun(command) || !scope.CanRead(command))
+        if (!CanDryRun(command) || !context.CanRead(command))
             return null;
-        var isExact = scope.EarlierChanges.All(earlier => IsIndependent(step, earlier));
+        var isExact = context.EarlierChanges.All(earlier => IsIndependent(step, earlier));
         return step with { Inspection = new() { Command = command, IsBinding = isExact } };
     }
 
     /// <summary>kubectl exec has no dry run, but the API server can check its permission.</summary>
-    private static PlannedStep? PlanAccessCheck(PlannedStep step, string entered, PreviewContext scope)
+    private static PlannedStep? PlanAccessCheck(PlannedStep step, string entered, PreviewContext context)
     {
         StepCommand command = new() { Argv = ["kubectl", "auth", "can-i", "create", "pods", "--subresource=exec", "--namespace", entered] };
 
         // An earlier step may grant the permission.
-        if (!scope.EarlierChanges.All(KeepsPermissions) || !scope.CanRead(command))
+        if (!context.EarlierChanges.All(KeepsPermissions) || !context.CanRead(command))
             return null;
         return step with { Inspection = new() { Command = command, Searches = [], EnteredNamespace = entered } };
     }

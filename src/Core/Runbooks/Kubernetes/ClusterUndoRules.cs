@@ -22,6 +22,14 @@ internal sealed class ClusterUndoRules : IUndoRules
 
     public Reversal GetReversal(PlannedStep step) => KubeUndoForecast.ForRollback(step.Command);
 
+    public Reversal ForecastOffer(PlannedStep step, RunbookStep source)
+    {
+        if (step is { Copy: not null } or { Cluster: null or { DeletesPods: true } })
+            return Reversal.None;
+        var reversal = KubeUndoForecast.ForOffer(step.Command);
+        return reversal == Reversal.None || FindOutsideField(source) is null ? reversal : Reversal.Partial;
+    }
+
     public string? GetScope(PlannedStep step) => step.Cluster?.Name;
 
     public RunbookStep AddUndoTarget(RunbookStep undo, UndoPart part)

@@ -4,16 +4,19 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Previews;
 
-/// <summary>Optionally plans the read that tells approvers what a change will do (ADR 47). The result is a <see cref="StepEstimate"/>.</summary>
+/// <summary>
+/// Optionally plans the preview that tells approvers what a change will do (ADR 47). The step is held to it, or else it is a
+/// <see cref="StepEstimate"/>.
+/// </summary>
 internal interface IPreviewPlanner
 {
-    /// <summary>Returns the change with the inspection that precedes its approval, or null if there is nothing to inspect.</summary>
-    PlannedStep? PlanPreview(PlannedStep step, PreviewContext scope);
-}
+    /// <summary>Returns whether the step can be held to its preview. By default, no other change may run between the two.</summary>
+    bool CanBind(PlannedStep step, RunbookStep source, PreviewContext context) =>
+        context.CanBindSingleTarget(step, source) && !context.EarlierChanges.Any(earlier => earlier.IsChange);
 
-/// <summary>An inspector that holds changes to their inspection, so that it is more than an estimate.</summary>
-internal interface IBindingInspector : IPreviewPlanner
-{
-    /// <summary>Completes a command that is held to its inspection.</summary>
-    PlannedStep Bind(PlannedStep inspected, RunbookStep source, PlanningRequest request);
+    /// <summary>Returns the change with the preview that precedes its approval, or null if there is nothing to show.</summary>
+    PlannedStep? PlanPreview(PlannedStep step, PreviewContext context);
+
+    /// <summary>Completes a step that is held to its preview.</summary>
+    PlannedStep Bind(PlannedStep previewed, RunbookStep source, PlanningRequest request) => previewed;
 }

@@ -1,9 +1,10 @@
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Previews;
 
-/// <summary>What an <see cref="IPreviewPlanner"/> can ask about the run and the policy while it plans the inspection of one step.</summary>
+/// <summary>What an <see cref="IPreviewPlanner"/> can ask about the run and the policy while it plans the preview of one step.</summary>
 internal sealed record PreviewContext
 {
     /// <summary>Whether the result only informs, and leaves the plan and its digests as they are.</summary>
@@ -24,6 +25,14 @@ internal sealed record PreviewContext
 
     /// <inheritdoc cref="PlannedInspection.CredentialFiles"/>
     public required ImmutableArray<string> CredentialFiles { get; init; }
+
+    /// <summary>Whether the step is approved only after it has run.</summary>
+    public bool IsApprovedLate { get; init; }
+
+    /// <summary>Returns whether a step that does not run on hosts is known in full at its approval, runs once, and has no other preview.</summary>
+    public bool CanBindSingleTarget(PlannedStep step, RunbookStep source) =>
+        Request.CanBindPreview(source) && !IsApprovedLate && source.Wave is null
+        && step is { Preview: null, Undo: null, Loop: null, Copy: null, IsCleanup: false, Template: null or { Command: null, Cwd: null } };
 }
 
 internal enum UserSwitch

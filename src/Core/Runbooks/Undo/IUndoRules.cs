@@ -19,6 +19,9 @@ internal interface IUndoRules
     /// <summary>Returns how much of the step its automatic rollback takes back.</summary>
     Reversal GetReversal(PlannedStep step);
 
+    /// <summary>Returns how much of a step without a rollback the worker can save for an <see cref="OfferedUndo"/>.</summary>
+    Reversal ForecastOffer(PlannedStep step, RunbookStep source) => Reversal.None;
+
     /// <summary>Returns a value that is equal for the steps that one step can undo together.</summary>
     string? GetScope(PlannedStep step);
 

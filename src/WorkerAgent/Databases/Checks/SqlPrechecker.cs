@@ -3,6 +3,7 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Databases.Impact;
 using Cavra.Actors.WorkerAgent.Execution;
 
@@ -34,7 +35,8 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
             : null;
 
     /// <summary>Checks the inspected step. A problem is only a warning.</summary>
-    internal async Task<StepExecutionResult> InspectAsync(CancellationToken cancellationToken)
+    /// <param name="trialFailure">Why a preview of the step's rows has failed, or null if there was none.</param>
+    internal async Task<StepExecutionResult> InspectAsync(string? trialFailure, CancellationToken cancellationToken)
     {
         var change = context.Invocation.Step.PreviewedStep!;
         var scope = change.Inspection!.IsBinding ? CheckScope.Everything : CheckScope.Syntax;
@@ -43,11 +45,24 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
             text = $"Warning: {problem}";
         else if (scope == CheckScope.Syntax)
             text = "The syntax is valid. Whether the SQL can run is not known yet, because an earlier step may change the database.";
+        else if (trialFailure is not null)
+            text = $"Warning: the rows are unknown, because a trial of the SQL failed: {trialFailure}";
         else if (_isPartial)
             text = "The SQL was not run, and only part of it could be checked. No problems were found.";
         else
             text = "The SQL was checked, but not run. No problems were found.";
-        return await CompleteAsync(text + "\n", [change], cancellationToken) with { HasPreviewGap = true };
+        return await CompleteAsync(text + "\n", [change], cancellationToken) with { HasPreviewGap = true, Outputs = default };
+    }
+
+    /// <summary>Checks what a preview of the step's rows has not run.</summary>
+    internal async Task WarnOfWrittenRollbackAsync(CancellationToken cancellationToken)
+    {
+        var change = context.Invocation.Step.PreviewedStep!;
+        if (change.Rollback is not { Automatic: false })
+            return;
+        var scope = change.Inspection!.IsBinding ? CheckScope.Everything : CheckScope.Syntax;
+        if (await FindProblemAsync([change], scope, cancellationToken) is { } problem)
+            await context.Invocation.WriteOutputAsync($"Warning: {problem}\n");
     }
 
     private async Task<StepExecutionResult> CompleteAsync(string summary, List<PlannedStep> steps, CancellationToken cancellationToken)

@@ -10,6 +10,9 @@ internal sealed record RowPreview(List<TableChange> Sample, IReadOnlyList<TableC
     /// <summary>The changes for approvers, with generated values masked and generated times labeled.</summary>
     internal List<TableChange> Changes { get; } = GeneratedValueMasker.Mask(Sample, Repetition);
 
+    /// <summary>Why the change runs without the undo that it was offered, or null.</summary>
+    internal string? UndoObstacle { get; init; }
+
     internal GeneratedTimes Times { get; } = GeneratedTimes.FromChanges(Sample, Repetition);
 
     /// <summary>Compares two executions, which the arguments perform and roll back.</summary>

@@ -17,10 +17,12 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
     private readonly RowChangeReporter _reporter = new(context);
     private long? _savedPosition;
 
+    private string? UndoObstacle => (_step.ApprovedPreview as RowPreview)?.UndoObstacle;
+
     internal static async Task<StepExecutionResult> RunAsync(DatabaseStepContext context, TimeProvider time, CancellationToken cancellationToken)
     {
-        // A preview runs the statements twice, and then their undo.
-        var timeout = context.Invocation.Step.Timeout / 3;
+        // A preview runs the statements twice, and then their undo. A change that may run unsaved keeps most of its time for that.
+        var timeout = context.Invocation.Step.Timeout / (MayRunUnsaved(context.Invocation.Step) ? 10 : 3);
         await using IRowSession session = context.Database.IsPostgres
             ? new RowChangeSession(context.Connections.OpenPostgresAsync, time, cancellationToken) { StatementTimeout = timeout }
             : new MySqlRowSession(context.Connections.OpenMySqlAsync, time, cancellationToken)
@@ -61,8 +63,8 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
             lines.Add($"HINT:  For a preview or undo, {context.Connections.User} must also read the tables that triggers change.");
         if (error is RowChangeException { HasUnseenCascade: true })
             lines.Add($"HINT:  {UnseenCascadeFormatter.FormatAdvice(context.Database.Name)}");
-        if (error is RowChangeException && step.Planned!.Undo is null)
-            lines.Add("HINT:  To run the SQL without a preview and undo, write its rollback or say why it has none.");
+        if (error is RowChangeException && step.Planned!.Undo is null && UnsavedRowRunner.FindChange(step).CapturesRows)
+            lines.Add("HINT:  To run the SQL without an automatic undo, write its rollback or say why it has none.");
         lines.ForEach(context.Results.AddMessage);
         if (step is not { IsPreview: false, Planned: { IsDryRun: true, Undo: null } })
             return;
@@ -74,12 +76,15 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
 
     /// <summary>The undo of a finished run has an approval of its own, which warns instead.</summary>
     private static bool RequiresWholeUndo(StepExecution step) =>
-        step.Planned!.Undo is null && UnsavedRowRunner.FindChange(step).Database is { IsUndoOptional: false };
+        step.Planned!.Undo is null && !UnsavedRowRunner.CanSkipRows(UnsavedRowRunner.FindChange(step));
+
+    /// <summary>Returns whether the step saves its rows for an offered undo, although no preview has shown that it can.</summary>
+    private static bool MayRunUnsaved(StepExecution step) => step is { Planned: { IsDryRun: false, OfferedUndo: not null }, ApprovedPreview: null };
 
     private async Task<StepExecutionResult> PreviewAsync()
     {
         var previewed = UnsavedRowRunner.FindChange(_step);
-        var preview = await session.PreviewAsync(context.Statements, rehearsesUndo: previewed.Rollback is { Automatic: true });
+        var preview = await RunTrialsAsync(previewed);
         CheckRowLimit(preview.Changes);
         var warnings = preview.Exemptions.FormatWarnings().ToList();
         var unseen = UnseenCascadeFormatter.Describe(UnseenCascadeFormatter.ListTables(preview.Changes));
@@ -88,19 +93,43 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
         var hasUntried = preview.Changes.Exists(change => change.IsUntried);
         if (hasUntried)
             warnings.Add(UntriedWarning);
+        if (preview.UndoObstacle is { } obstacle)
+            warnings.Add($"{StepEffect.NoUndoLabel}: {obstacle}");
         var result = await _reporter.CompletePreviewAsync(preview.Changes, [], warnings, text => ComputeDigest(text, preview.Times));
         await _reporter.WriteQueryResultsAsync(session.QueryResults);
         var findings = unseen is null ? null : new ChangeFindings { HasSaved = true, Loss = unseen };
+        if (preview.UndoObstacle is not null)
+            findings = new() { Loss = preview.UndoObstacle };
         return result with { Preview = preview, HasPreviewGap = hasUntried || unseen is not null, Findings = findings };
     }
+
+    /// <summary>A change whose offered undo fails its trial is still held to its rows.</summary>
+    private async Task<RowPreview> RunTrialsAsync(PlannedStep change)
+    {
+        if (change.OfferedUndo is null)
+            return await session.PreviewAsync(context.Statements, rehearsesUndo: change.Rollback is { Automatic: true });
+        try
+        {
+            return await session.PreviewAsync(context.Statements, rehearsesUndo: true);
+        }
+        catch (Exception error) when (MayConcernOnlyUndo(error, change))
+        {
+            var preview = await session.PreviewAsync(context.Statements, rehearsesUndo: false);
+            return preview with { UndoObstacle = UnsavedRowRunner.Describe(error)!.Reason };
+        }
+    }
+
+    /// <summary>A change that is too large is counted instead, unless its author has asked for its rows.</summary>
+    private static bool MayConcernOnlyUndo(Exception error, PlannedStep change) => error is RowChangeException refusal
+        ? !refusal.ExceedsMaxRows && (!refusal.IsTooLarge || change.Preview is not null)
+        : SqlErrorReporter.IsMissingPrivilege(error);
 
     /// <summary>A repeated preview keeps the approved digest if only time has passed.</summary>
     private string ComputeDigest(string text, GeneratedTimes times)
     {
         var hash = _reporter.ComputeHash(text + times.Effect);
-        if (_step.PreviewedStep is { Preview: { } preview } step)
+        if (_step.IsPreview && UnsavedRowRunner.FindApprovedDigest(_step)?.Split(';')[0] is { } approved)
         {
-            var approved = step.Values.First(value => value.Name == preview.Found).Value.Split(';')[0];
             if (approved.StartsWith(hash, StringComparison.Ordinal) && times.FollowsStamp(approved[hash.Length..], _reporter.ComputeHash))
                 return approved;
         }
@@ -119,16 +148,27 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
             return RowFailures.FromOutcome(outcome);
         var total = RowChangeReporter.FormatCount(saved.Changes.Sum(change => change.Rows.Count));
         var warnings = string.Concat(exemptions.FormatWarnings().Select(warning => warning + "\n"));
-        return await context.CompleteAsync($"{total} changed\n{RowChangeReporter.FormatCounts(saved.Changes)}{warnings}");
+        var result = await context.CompleteAsync($"{total} changed\n{RowChangeReporter.FormatCounts(saved.Changes)}{warnings}");
+        return _step.Planned!.OfferedUndo is null ? result : result with { Findings = CreateFindings(saved.Changes) };
+    }
+
+    private ChangeFindings CreateFindings(IReadOnlyCollection<TableChange> changes)
+    {
+        if (changes.Count == 0)
+            return new();
+        var loss = UndoObstacle ?? UnseenCascadeFormatter.Describe(UnseenCascadeFormatter.ListTables(changes));
+        return new() { HasSaved = _savedPosition is not null, Loss = loss };
     }
 
     private async Task<bool> VerifyAndSaveAsync(SavedRows saved)
     {
-        if (_step.Planned!.Preview is not null && (_step.ApprovedPreview as RowPreview)?.Matches(saved.Changes) != true)
+        var isHeld = _step.Planned!.Preview is not null || _step.ApprovedPreview is not null;
+        if (isHeld && (_step.ApprovedPreview as RowPreview)?.Matches(saved.Changes) != true)
             return false;
         CheckRowLimit(saved.Changes);
-        CheckUnseenCascades(saved.Changes);
-        if (_step.SavedObjects is { } store && saved.Changes.Count > 0)
+        if (!MayRunUnsaved(_step))
+            CheckUnseenCascades(saved.Changes);
+        if (_step.SavedObjects is { } store && saved.Changes.Count > 0 && UndoObstacle is null)
             _savedPosition = await store.AddAsync(saved, cancellationToken);
         await context.Invocation.EnsureLease();
         return true;

@@ -2,6 +2,7 @@ using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
+using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Databases.Checks;
 using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -34,33 +35,50 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
         return step.PreviewedStep ?? step.LaterSteps.First(later => later.Preview?.PreviewStepId == id);
     }
 
+    /// <summary>Returns whether the change can run without a preview of its rows, and without saving them.</summary>
+    internal static bool CanSkipRows(PlannedStep change) => change is { Database.IsUndoOptional: true } or { CapturesRows: false };
+
+    /// <summary>Returns the digest of the preview that approvers saw, or null if the change is held to none.</summary>
+    internal static string? FindApprovedDigest(StepExecution step)
+    {
+        var change = step.PreviewedStep ?? step.Planned!;
+        if (change.Preview is { } preview)
+            return change.Values.IsDefault ? null : change.Values.FirstOrDefault(value => value.Name == preview.Found)?.Value;
+        return step.ChangeScope is { ApprovedEffects: { IsDefault: false } and [var approved] } ? approved.Value : null;
+    }
+
     /// <summary>Returns null unless the error concerns only a preview or an undo that the change can do without.</summary>
     internal static UnsavedChange? FindObstacle(Exception error, StepExecution step)
     {
-        if (step is not { IsRollback: false, Planned.Undo: null } || FindChange(step).Database is not { IsUndoOptional: true })
+        if (step is not { IsRollback: false, Planned.Undo: null } || !CanSkipRows(FindChange(step)))
             return null;
-        return error switch
-        {
-            RowChangeException { ExceedsMaxRows: false } refusal => new(refusal.Message.Split(". ")[0] + refusal.Place, refusal.IsTooLarge),
-            MySqlException when SqlErrorReporter.IsMissingPrivilege(error) =>
-                new("the write user lacks a privilege to read the rows or to undo the change", DestroysData: false),
-            _ when SqlErrorReporter.IsMissingPrivilege(error) => new("the write user cannot read all changed rows", DestroysData: false),
-            PostgresException { SqlState: PostgresErrorCodes.QueryCanceled } => SlowChange,
-            MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout } => new("another transaction has locked the rows", DestroysData: false),
-            _ => null,
-        };
+        if (error is OrchestratorClientException && step is { Planned: { IsDryRun: false, OfferedUndo: not null }, ApprovedPreview: null })
+            return new("the server could not store the rows", DestroysData: false);
+        return Describe(error);
     }
+
+    /// <summary>Returns how the error keeps rows from being previewed or saved, or null if the change itself has failed.</summary>
+    internal static UnsavedChange? Describe(Exception error) => error switch
+    {
+        RowChangeException { ExceedsMaxRows: false } refusal => new(refusal.Message.Split(". ")[0] + refusal.Place, refusal.IsTooLarge),
+        MySqlException when SqlErrorReporter.IsMissingPrivilege(error) =>
+            new("the write user lacks a privilege to read the rows or to undo the change", DestroysData: false),
+        _ when SqlErrorReporter.IsMissingPrivilege(error) => new("the write user cannot read all changed rows", DestroysData: false),
+        PostgresException { SqlState: PostgresErrorCodes.QueryCanceled } => SlowChange,
+        MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout } => new("another transaction has locked the rows", DestroysData: false),
+        _ => null,
+    };
 
     /// <summary>Returns the approved result of a repeated preview without an undo, or null. The step compares the count itself.</summary>
     internal static StepExecutionResult? TryRepeatPreview(StepExecution step) =>
-        step.PreviewedStep is { } change && FindApprovedEffect(change) is { } effect
+        step.PreviewedStep is not null && FindApprovedEffect(step) is { } effect
             ? new() { Outcome = StepOutcome.Succeeded, ExitCode = 0, Outputs = [new(step.Planned!.Outputs.Single().Name, effect)] }
             : null;
 
     /// <summary>Returns null unless the change was approved by its count.</summary>
-    internal static ApprovedRowCount? FindApprovedRows(PlannedStep change)
+    internal static ApprovedRowCount? FindApprovedRows(StepExecution step)
     {
-        var fields = FindApprovedEffect(change)?[EffectPrefix.Length..].Split(';');
+        var fields = FindApprovedEffect(step)?[EffectPrefix.Length..].Split(';');
         return fields is [var direct, var total, ..]
             ? new(long.Parse(direct, CultureInfo.InvariantCulture), long.Parse(total, CultureInfo.InvariantCulture))
             : null;
@@ -89,6 +107,12 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
             return StepExecutionResult.CreateNotRun(StepReason.ExpectationFailed, $"not started: it has {label}") with { Unsaved = unsaved };
 
         var bound = direct is { } rows ? new ApprovedRowCount(rows, total).FormatLimit() : "The number of rows is unknown.";
+        var change = FindChange(_step);
+        if (direct is not null && change.Inspection is { IsEstimate: true })
+            bound = $"The SQL now changes {RowChangeReporter.FormatCount(total)}.";
+        var wantsUndo = change.SavesChanges;
+        if (!wantsUndo)
+            label = $"The rows are not shown: {unsaved.Reason}";
         var shown = await context.Invocation.WriteOutputAsync($"{string.Concat(tables.SelectMany(FormatCounts))}{bound}\n{label}\n");
         var digest = FormattableString.Invariant($"{EffectPrefix}{direct}");
         var effect = direct is null ? digest : SqlEffect.Format(digest, total, tables.Select(table => table.Name));
@@ -99,15 +123,14 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
             Outputs = [new(_step.Planned.Outputs.Single().Name, effect)],
             StdoutTail = shown[..Math.Min(shown.Length, SandboxStepExecutor.ResultTailCharacters)],
             HasPreviewGap = true,
-            Unsaved = unsaved,
+            Unsaved = wantsUndo ? unsaved : null,
+            Findings = change.OfferedUndo is null ? null : new() { Loss = unsaved.Reason },
         };
     }
 
-    private static string? FindApprovedEffect(PlannedStep change)
+    private static string? FindApprovedEffect(StepExecution step)
     {
-        if (change is not { Preview: { } preview, Values.IsDefault: false })
-            return null;
-        var effect = change.Values.FirstOrDefault(value => value.Name == preview.Found)?.Value;
+        var effect = FindApprovedDigest(step);
         return effect?.StartsWith(EffectPrefix, StringComparison.Ordinal) == true ? effect : null;
     }
 

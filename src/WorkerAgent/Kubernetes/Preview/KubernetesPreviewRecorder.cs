@@ -26,8 +26,8 @@ internal sealed partial class KubernetesPreviewRecorder(KubernetesApiClient clie
     /// <summary>The changes so far. Read it after the proxy has stopped.</summary>
     internal PreviewReport Report { get; } = new();
 
-    /// <summary>Null for the steps of runbooks, whose approved texts must not change.</summary>
-    internal TypedChangeNotes? Notes { get; } = cluster.IsTyped ? new(client) : null;
+    /// <summary>Null for a runbook's step without an offered undo, whose approved text must not change.</summary>
+    internal ChangeNotes? Notes { get; init; } = cluster.IsTyped ? new(client) : null;
 
     internal PreviewFootprint Footprint { get; } = new();
 

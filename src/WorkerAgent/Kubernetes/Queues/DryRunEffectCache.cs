@@ -20,7 +20,8 @@ internal sealed class DryRunEffectCache(TimeProvider time)
     {
         var planned = inspection.Planned!;
         var isIndependent = planned.Inspection!.IsBinding;
-        if (inspection.ChangeScope is not { NextStep: > 0 and var first })
+        // A binding preview is repeated after the earlier steps, and must then give the same text.
+        if (planned.Inspection is { IsBinding: true, IsEstimate: false } || inspection.ChangeScope is not { NextStep: > 0 and var first })
             return new([], isIndependent);
 
         var objects = new List<PretendedObject>();

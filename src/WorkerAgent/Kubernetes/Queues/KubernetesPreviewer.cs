@@ -6,7 +6,7 @@ using Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Queues;
 
-/// <summary>Dry-runs a command before its approval, as if the commands before it had run. An instance serves one estimate.</summary>
+/// <summary>Dry-runs a command before its approval, as if the commands before it had run. An instance serves one dry run.</summary>
 internal sealed class KubernetesPreviewer(CommandInvocation invocation, KubernetesSession session, EarlierChanges earlier)
 {
     private const string NotKnown = "Warning: the result is not known yet, because an earlier step may change the same objects.\n";
@@ -14,6 +14,7 @@ internal sealed class KubernetesPreviewer(CommandInvocation invocation, Kubernet
 
     internal KubernetesPreviewRecorder Preview { get; } = new(session.Client, session.Cluster, earlier)
     {
+        Notes = ChangeNotes.ForPreview(invocation.Step, session),
         TriesForce = session.Cluster.IsTyped,
         ReportProgress = invocation.Step.ExtendEstimate,
     };
@@ -34,7 +35,7 @@ internal sealed class KubernetesPreviewer(CommandInvocation invocation, Kubernet
         if (!earlier.IsEmpty && !step.Planned!.Inspection!.IsBinding)
             return result.Findings is { } findings ? result with { Findings = findings with { Refusal = null } } : result;
 
-        if (FindRefusal(result) is not { } refusal)
+        if (step.IsPreview || FindRefusal(result) is not { } refusal)
             return result;
 
         return result with

@@ -2,7 +2,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
-/// <summary>Collects how much of a typed command, or of its dry run, an undo can take back.</summary>
+/// <summary>Collects how much of a command, or of its dry run, an undo can take back.</summary>
 internal sealed class FindingsCollector
 {
     private const int MaxListed = 3;

@@ -63,7 +63,15 @@ internal sealed record InspectionEnded : SessionEvent
     /// <summary>Whether the report shows every effect of the command.</summary>
     public bool IsComplete { get; init; }
 
-    /// <summary>The results of checking a typed change.</summary>
+    /// <summary>The digest of the preview that a step on a single target is held to. Omitted for an estimate.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Effect { get; init; }
+
+    /// <summary>Why the target cannot save the change.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UnsavedChange? Unsaved { get; init; }
+
+    /// <summary>The results of checking a change.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ChangeFindings? Findings { get; init; }
 

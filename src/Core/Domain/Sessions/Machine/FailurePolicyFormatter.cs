@@ -2,8 +2,6 @@ using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
-using Cavra.Actors.Runbooks.Previews;
-using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -70,14 +68,15 @@ internal static class FailurePolicyFormatter
             group => groups.Count == 1 ? $"A failure {group.Key}." : $"A failure of {FormatSteps(session.Plan, group, steps)} {group.Key}.");
         if (passable.Count > 0)
             sentences.Add($"The rollback goes past {FormatOriginals(session.Plan, passable)} where that fails without a change.");
-        sentences.AddRange(DescribePauses([.. actions.Where(entry => entry.Action is not (Pauses or PausesUndo)).Select(entry => entry.Step)]));
+        var others = actions.Where(entry => entry.Action is not (Pauses or PausesUndo)).Select(entry => entry.Step);
+        sentences.AddRange(DescribePauses(session, [.. others]));
         return sentences;
     }
 
     /// <summary>Names the failures that pause the run whatever the step's <c>on_failure</c> says.</summary>
-    private static IEnumerable<string> DescribePauses(List<PlannedStep> steps)
+    private static IEnumerable<string> DescribePauses(Session session, List<PlannedStep> steps)
     {
-        if (steps.Find(step => step.Preview is { IsAuto: true } && TargetKinds.Get<IPreviewRules>(step).PausesAtMismatch(step)) is { } previewed)
+        if (steps.Find(step => PreviewFold.PausesAtMismatch(session, step)) is { } previewed)
             yield return $"If a change no longer matches its preview, the run {GetVerb(previewed)} without a rollback.";
         if (steps.Find(step => SqlStepRules.CanFailPartway(step) && SessionMachine.CouldReverseOrRepeat(step)) is { } partial)
             yield return $"If the SQL fails after a change that the server cannot roll back, the run {GetVerb(partial)} without a rollback.";

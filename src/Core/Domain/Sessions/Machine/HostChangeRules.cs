@@ -16,6 +16,8 @@ internal static class HostChangeRules
         var scope = CreateChangeScope(session, step, isRollback);
         if (ReplicaDeletionRules.NeedsTwoApprovals(session, step))
             scope = (scope ?? new(GetRunKey(session))) with { CanDeleteLastReplica = true };
+        if (step.Database is not null && OfferedUndoRules.IsWithdrawn(session, step))
+            scope = (scope ?? new(GetRunKey(session))) with { CanRunUnsaved = true };
         if (session.Steps[step.Number - 1].LockedNamespaces is { IsDefaultOrEmpty: false } locked && session.Run is not { IsInspection: true })
             scope = (scope ?? new(GetRunKey(session))) with { LockedNamespaces = locked };
         return scope;
@@ -23,7 +25,7 @@ internal static class HostChangeRules
 
     private static HostChangeScope? CreateChangeScope(Session session, PlannedStep step, bool isRollback)
     {
-        if (step is { HostChange: null, Guard: null, Inspection: null })
+        if (step is { HostChange: null, Guard: null, Inspection: null } || (isRollback && step.AllHosts.IsEmpty))
             return RefusedUndoRules.CanRunUnsaved(session, step) ? new(GetRunKey(session)) { CanRunUnsaved = true } : null;
         var scope = HealthRules.AddToScope(new(GetRunKey(session)), session, step.Number, isRollback);
         var neighbors = FindStepsOnSameHosts(step, session.Plan.Steps).Where(other => other.HostChange is not null).Select(other => other.Number);

@@ -27,6 +27,10 @@ internal static class OfferedUndoRules
         };
     }
 
+    /// <summary>Returns whether the step's preview has found that none of its changes can be saved.</summary>
+    public static bool IsWithdrawn(Session session, PlannedStep step) =>
+        step.OfferedUndo is not null && FindFindings(session, step) is { Loss: not null, HasSaved: false, Kept: null };
+
     /// <summary>Returns whether the step has ended without changing its target.</summary>
     public static bool HasChangedNothing(Session session, PlannedStep step) => step.OfferedUndo is not null
         && session.Steps[step.Number - 1] is { ActedBefore: false, Findings: { HasSaved: false, Loss: null, Kept: null } } progress

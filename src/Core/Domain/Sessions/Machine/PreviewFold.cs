@@ -1,5 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Previews;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -50,6 +52,21 @@ internal static class PreviewFold
     public static PlannedStep WithEstimate(Session session, PlannedStep step) =>
         session.Steps[step.Number - 1] is { Estimate: { } estimate, Inspection: not null } ? estimate.ApplyTo(step) : step;
 
+    /// <summary>Returns whether the step does not run on hosts, and is held to a preview without a step number if that succeeds.</summary>
+    public static bool BindsSingleTarget(PlannedStep step) =>
+        step is { InspectsItself: true, Inspection: { IsBinding: true, IsEstimate: false }, AllHosts.IsEmpty: true };
+
+    /// <summary>Returns whether such a preview has ended without a result that the step could be held to.</summary>
+    public static bool HasBecomeEstimate(Session session, PlannedStep step) => BindsSingleTarget(step)
+        && session.Steps[step.Number - 1].Inspection is { State: not StepState.Running, Outputs.IsEmpty: true };
+
+    /// <summary>Returns whether the run pauses for a new preview if the step's target no longer matches the approved one.</summary>
+    public static bool PausesAtMismatch(Session session, PlannedStep step)
+    {
+        var isHeld = step.Preview is { IsAuto: true } || (BindsSingleTarget(step) && !HasBecomeEstimate(session, step));
+        return isHeld && TargetKinds.Get<IPreviewRules>(step).PausesAtMismatch(step);
+    }
+
     /// <summary>Returns the progress of the step's preview step, or else of its own inspection.</summary>
     public static StepProgress? FindProgress(Session session, PlannedStep step)
     {
@@ -66,14 +83,15 @@ internal static class PreviewFold
         var progress = FindProgress(session, step) ?? new() { Number = step.Number };
         if (RecheckRules.FindRunning(session.Steps[step.Number - 1]) is { } recheck)
             progress = progress with { State = StepState.Running, Attempt = recheck.Progress.Attempt };
+        var isEstimate = planned.IsEstimate || HasBecomeEstimate(session, step);
         return new()
         {
             State = planned.IsForbidden ? StepState.Skipped : progress.State,
             StepNumber = progress.Number,
-            IsCompleteEstimate = planned.IsEstimate && progress is { State: StepState.Succeeded, IsPreviewComplete: true },
+            IsCompleteEstimate = isEstimate && progress is { State: StepState.Succeeded, IsPreviewComplete: true },
             UndoObstacle = RefusedUndoRules.IsUnsaved(session, step) ? RefusedUndoRules.FindObstacle(session, step) : null,
             HasPrivateDiff = progress.Hosts.Values.Any(host => host.HasPrivateDiff),
-            IsEstimate = planned.IsEstimate,
+            IsEstimate = isEstimate,
             IsUnbound = planned is { IsEstimate: false, IsBinding: false } && HasDiff(step, planned),
             Attempt = progress.Attempt,
             StartedAt = progress.StartedAt,
@@ -110,8 +128,13 @@ internal static class PreviewFold
         return check?.Findings?.Sessions ?? default;
     }
 
-    private static ImmutableArray<NamedValue> ListDigests(StepProgress progress) =>
-        [.. progress.Hosts.Values.Where(host => !host.Outputs.IsDefaultOrEmpty).Select(host => new NamedValue(host.Host, host.Outputs[0].Value))];
+    private static ImmutableArray<NamedValue> ListDigests(StepProgress progress)
+    {
+        if (progress.Hosts.IsEmpty)
+            return progress.Outputs;
+        var reported = progress.Hosts.Values.Where(host => !host.Outputs.IsDefaultOrEmpty);
+        return [.. reported.Select(host => new NamedValue(host.Host, host.Outputs[0].Value))];
+    }
 
     private static StepProgress EndInspection(StepProgress step, InspectionEnded e)
     {
@@ -120,7 +143,9 @@ internal static class PreviewFold
         if (RecheckRules.FindRunning(step) is not { } recheck)
         {
             var inspection = step.Inspection! with { State = state, IsPreviewComplete = e.IsComplete, Detail = e.Detail, Findings = e.Findings };
-            inspection = inspection with { Reason = e.IsUnreachable ? StepReason.Unreachable : null };
+            inspection = inspection with { Reason = e.IsUnreachable ? StepReason.Unreachable : null, Unsaved = e.Unsaved };
+            if (e.Effect is { } effect)
+                inspection = inspection with { Outputs = [new(HostChangeScope.SingleTarget, effect)] };
             return step with { InspectedAttempt = isInterrupted ? 0 : step.Attempt, Inspection = inspection };
         }
 

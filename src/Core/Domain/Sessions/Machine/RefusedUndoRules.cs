@@ -20,6 +20,7 @@ internal static class RefusedUndoRules
     private const string QuotesRuleId = "undo.quotes";
     private const string UncheckedRuleId = "inspection.failed";
     private const string KeptDataRuleId = "undo.keeps-data";
+    private const string UntriedRuleId = "undo.if-possible";
     private const string RemoteRuleId = "undo.remote-unknown";
 
     /// <summary>Returns whether the step ran unsaved anywhere. Rollbacks then treat it as a step without one.</summary>
@@ -83,7 +84,10 @@ internal static class RefusedUndoRules
         foreach (var step in numbers.Select(number => session.Plan.Steps[number - 1]))
         {
             RuleHit?[] hits =
-                [FindApprovalRule(session, step) ?? FindMissingUndoRule(session, step), FindDownloadRule(session, step), FindKeptDataRule(step)];
+            [
+                FindApprovalRule(session, step) ?? FindMissingUndoRule(session, step), FindDownloadRule(session, step), FindKeptDataRule(step),
+                FindUntriedRowsRule(session, step),
+            ];
             foreach (var hit in hits.OfType<RuleHit>())
             {
                 if (reported.Add((step.LineNumber, hit.Id)) && !rules.Contains(hit))
@@ -111,6 +115,8 @@ internal static class RefusedUndoRules
 
     private static StepEffect ApplyRefusals(StepEffect effect, Session session, PlannedStep step)
     {
+        if (step.Database is not null && OfferedUndoRules.IsWithdrawn(session, step))
+            effect = effect with { DestroysData = DestroysData(session, step) };
         if (step is { OfferedUndo: not null, HostChange: null })
             return effect with { Reversal = OfferedUndoRules.GetReversal(session, step) };
         if (!IsOptional(step))
@@ -153,6 +159,8 @@ internal static class RefusedUndoRules
             return new(ImpossibleRuleId, $"`{step.Name}` has no automatic undo on {obstacle}.");
         if (progress.Inspection is not { State: StepState.Failed } failed)
             return null;
+        if (PreviewFold.BindsSingleTarget(step))
+            return new(UncheckedRuleId, $"`{step.Name}` was not checked: {failed.Detail ?? "its target did not answer"}");
         return step.Inspection.Searches.IsDefault
             ? new(UncheckedRuleId, $"`{step.Name}` was not checked on its hosts: {failed.Detail}")
             : GrantRules.ExplainFailedSearch(failed);
@@ -167,6 +175,16 @@ internal static class RefusedUndoRules
         step is { HostChange: not null, SavesChanges: true } && !LacksUndo(session, step) && DownloadFinder.HasDownload(step.Command)
             ? new(RemoteRuleId, "A download's effect on the remote side is unknown. An undo restores only the local files.")
             : null;
+
+    /// <summary>Only a binding preview shows that the rows can be saved when the step runs.</summary>
+    private static RuleHit? FindUntriedRowsRule(Session session, PlannedStep step)
+    {
+        if (step is not { Database: not null, OfferedUndo: not null, Preview: null } || OfferedUndoRules.IsWithdrawn(session, step))
+            return null;
+        return PreviewFold.BindsSingleTarget(step) && !PreviewFold.HasBecomeEstimate(session, step)
+            ? null
+            : new(UntriedRuleId, $"`{step.Name}` runs without an undo if Cavra cannot save its rows then.");
+    }
 
     private static RuleHit? FindKeptDataRule(PlannedStep step) =>
         step is { Rollback.Automatic: true, Cluster: not null } && KubeEditFinder.MayCreateStorage(step.Command)

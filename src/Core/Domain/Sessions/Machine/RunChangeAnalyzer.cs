@@ -25,7 +25,7 @@ internal static class RunChangeAnalyzer
     /// <summary>Returns how much of the step's changes its latest preview showed.</summary>
     public static PreviewCoverage GetPreviewCoverage(Session session, PlannedStep step)
     {
-        if (!PreviewStepFactory.ShowsEffect(step))
+        if (!PreviewStepFactory.ShowsEffect(step) || PreviewFold.HasBecomeEstimate(session, step))
             return PreviewCoverage.None;
         return PreviewFold.FindProgress(session, step) switch
         {

@@ -65,6 +65,7 @@ internal static partial class SessionMachine
 
         var recheck = RecheckRules.FindRunning(turn.Session.Steps[frame.StepNumber - 1]);
         var isEstimate = EstimateRules.FindRunning(turn.Session) is not null;
+        var canBind = PreviewFold.BindsSingleTarget(turn.Session.Plan.Steps[frame.StepNumber - 1]);
         var wasStopped = run.Stop is not null || turn.Session.PauseRequested is not null;
         var outcome = frame.Status == StepOutcome.Succeeded ? StepOutcome.Succeeded : StepOutcome.Failed;
         turn.EmitEvent(new InspectionEnded
@@ -72,11 +73,13 @@ internal static partial class SessionMachine
             Step = frame.StepNumber,
             Outcome = wasStopped ? StepOutcome.Unknown : outcome,
             IsComplete = frame.IsPreviewComplete == true,
+            Effect = canBind && frame is { Status: StepOutcome.Succeeded, Outputs: { IsDefault: false } and [var effect] } ? effect.Value : null,
+            Unsaved = canBind ? frame.Unsaved : null,
             Findings = frame.Findings,
             IsUnreachable = frame.Reason == StepReason.Unreachable && turn.Session.Placement.Choice is not null,
             Detail = isEstimate && frame.Reason == StepReason.Cancelled ? "its target did not answer in time" : frame.Detail,
         });
-        var onlyWarns = isEstimate || turn.Session.Plan.Steps[frame.StepNumber - 1].Inspection is { OnlyWarns: true };
+        var onlyWarns = isEstimate || canBind || turn.Session.Plan.Steps[frame.StepNumber - 1].Inspection is { OnlyWarns: true };
         var isRefusal = !onlyWarns && frame.Reason is StepReason.BecomeRefused or StepReason.ExpectationFailed or StepReason.PolicyDenied;
         if (frame.Findings?.Refusal is { } refusal)
         {

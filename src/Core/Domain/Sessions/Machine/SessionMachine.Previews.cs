@@ -1,7 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Runbooks.Hosts;
-using Cavra.Actors.Runbooks.Previews;
-using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -69,9 +67,7 @@ internal static partial class SessionMachine
     private static bool TryPauseAtPreviewMismatch(SessionTurn turn, int number)
     {
         var step = turn.Session.Plan.Steps[number - 1];
-        if (turn.Session.Steps[number - 1].Reason != StepReason.DigestMismatch || step.Preview is not { IsAuto: true })
-            return false;
-        if (!TargetKinds.Get<IPreviewRules>(step).PausesAtMismatch(step))
+        if (turn.Session.Steps[number - 1].Reason != StepReason.DigestMismatch || !PreviewFold.PausesAtMismatch(turn.Session, step))
             return false;
         PauseUnlessUnattended(
             turn, number, SessionReason.StepFailed,

@@ -16,6 +16,8 @@ internal static class StepTimeoutCalculator
     /// <summary>Covers the repetitions of a failed health request, and a last wait for containers.</summary>
     private const int HealthCheckSeconds = 360;
 
+    private const int RepeatedPreviewSeconds = 180;
+
     private static readonly TimeSpan MaxRolloutDuration = TimeSpan.FromHours(24);
 
     /// <summary>Returns the command's timeout. For a rollout, returns the total for all batches of hosts, capped at 24 hours.</summary>
@@ -39,6 +41,9 @@ internal static class StepTimeoutCalculator
         var seconds = isRollback ? step.Rollback!.TimeoutSeconds : step.TimeoutSeconds;
         if (!isRollback && step.OnUnhealthy is not null)
             seconds += HealthCheckSeconds;
+        // The repeated preview must not use up the time of the command.
+        if (!isRollback && PreviewFold.BindsSingleTarget(step))
+            seconds += Math.Min(step.TimeoutSeconds, RepeatedPreviewSeconds);
         var isRestore = isRollback ? step.Rollback!.Automatic : step.Undo is not null;
         return HostChangeSteps.ExtendTimeout(step, seconds, isRestore);
     }

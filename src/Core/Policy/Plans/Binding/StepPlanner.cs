@@ -5,6 +5,7 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.Targets;
+using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
@@ -92,6 +93,7 @@ internal sealed class StepPlanner
         var isPlainRead = _readOnlySteps.Contains(planned.Number) || planned.IsProvenReadOnly;
         planned = planned with { IsProvenReadOnly = isPlainRead || IsPrivilegedRead(planned) };
         planned = TargetKinds.Find<IChangePlanner>(step)?.PlanChange(planned, step, Binder.Context) ?? planned;
+        planned = OfferUndo(planned, step);
         if (isPlainRead || !step.Lock || TargetKinds.DescribeAccess(planned).Locks.ToList() is not [_, ..] locks)
             return planned;
 
@@ -105,6 +107,15 @@ internal sealed class StepPlanner
             // An action budget is counted under the locks.
             LockedTargets = planned is { IsProvenReadOnly: true, ActionBudget: null } ? planned.Targets : isDeclared ? targets : default,
         };
+    }
+
+    /// <summary>The worker reports once what a step has saved, so a step that runs item by item gets no offer.</summary>
+    private PlannedStep OfferUndo(PlannedStep planned, RunbookStep step)
+    {
+        if (planned is not { IsChange: true, EnforceReadOnly: false, RunsByItem: false, Omitted: null } || !_request.CanOfferUndo(step))
+            return planned;
+        var reversal = TargetKinds.Find<IUndoRules>(step)?.ForecastOffer(planned, step) ?? Reversal.None;
+        return reversal == Reversal.None ? planned : planned with { OfferedUndo = new(reversal, (int)_request.SavedCopyLifetime.TotalSeconds) };
     }
 
     /// <summary>A check is repeated within another step's rollback, so it must need nothing but the logins to its hosts.</summary>

@@ -9,7 +9,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Plans.Previews;
 
 /// <summary>
-/// Asks each change that a person approves for its inspection, whatever its caller and target (ADR 47). One that binds its command becomes
+/// Asks each change that a person approves for its preview, whatever its caller and target (ADR 47). One that binds its command becomes
 /// part of the step. Any other is an estimate, which leaves the plan as it is.
 /// </summary>
 internal sealed class PreviewStage(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
@@ -42,15 +42,17 @@ internal sealed class PreviewStage(CompileRequest request, List<(PlannedStep Pla
         foreach (var (number, firstStep) in approved)
         {
             var (step, source) = steps[number - 1];
-            if (step is not { IsChange: true, EnforceReadOnly: false } || TargetKinds.Find<IPreviewPlanner>(source) is not { } inspector)
+            if (step is not { IsChange: true, EnforceReadOnly: false } || TargetKinds.Find<IPreviewPlanner>(source) is not { } planner)
                 continue;
-            var binder = CanInspect(step, source, firstStep) ? inspector as IBindingInspector : null;
+
             // A preview step runs ahead of all changes.
             var firstPending = step.Preview is null ? Math.Min(firstStep, number) : 1;
-            if (binder?.PlanPreview(step, CreateScope(step, firstPending, isEstimate: false)) is { } inspected)
-                AddInspection(binder.Bind(inspected, source, request), step, source);
+            var context = CreateScope(step, firstPending, isEstimate: false) with { IsApprovedLate = firstStep > number };
+            var canBind = CanInspect(step, source, firstStep) && planner.CanBind(step, source, context);
+            if (canBind && planner.PlanPreview(step, context) is { } inspected)
+                AddInspection(planner.Bind(inspected, source, request), step, source);
             else if (firstStep <= number && CanEstimate && NeedsEstimate(step, source) && !DependsOnItems(firstStep, number))
-                AddEstimate(inspector, step, firstStep);
+                AddEstimate(planner, step, firstStep);
         }
     }
 
@@ -92,9 +94,9 @@ internal sealed class PreviewStage(CompileRequest request, List<(PlannedStep Pla
         steps[index] = (shared, steps[index].Step);
     }
 
-    private void AddEstimate(IPreviewPlanner inspector, PlannedStep step, int firstStep)
+    private void AddEstimate(IPreviewPlanner planner, PlannedStep step, int firstStep)
     {
-        var inspected = inspector.PlanPreview(step, CreateScope(step, firstStep, isEstimate: true));
+        var inspected = planner.PlanPreview(step, CreateScope(step, firstStep, isEstimate: true));
         if (inspected?.Inspection is { IsForbidden: false } inspection)
             Estimates.Add(new() { StepNumber = step.Number, Inspection = inspection, HostChange = inspected.HostChange });
     }

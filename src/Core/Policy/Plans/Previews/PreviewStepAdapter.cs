@@ -10,7 +10,7 @@ namespace Cavra.Actors.Policy.Plans.Previews;
 /// Gives a request with <c>"diff": true</c> the numbered steps that it had in release 1.0.0, because programs rely on the numbers. Whether a
 /// step costs an approval depends on the gates of the whole request, so the request is compiled again with it.
 /// </summary>
-/// <param name="isInline">Whether a person watches, who needs no step for an inspection that binds the command anyway.</param>
+/// <param name="isInline">Whether a person watches, who needs no step for a preview on hosts.</param>
 public sealed class PreviewStepAdapter(CompileRequest request, bool isInline, Func<CompileRequest, Task<CompiledPlan>> compileAsync)
 {
     /// <summary>Returns the plan with the steps that cost no approval and cause no refusal.</summary>
@@ -46,7 +46,7 @@ public sealed class PreviewStepAdapter(CompileRequest request, bool isInline, Fu
 
         bool HasPreviewStep(int index, PlannedStep step) =>
             step is { IsProvenReadOnly: false, Terminal: null } && approved.Contains(step.Number)
-            && !(isInline && TargetKinds.Find<IBindingInspector>(request.Runbook.Steps[index]) is not null)
+            && !(isInline && !step.AllHosts.IsEmpty)
             && TargetKinds.Find<IPreviewRules>(request.Runbook.Steps[index])?.HasNumberedStep(step, request.Policy.Tools) == true;
     }
 

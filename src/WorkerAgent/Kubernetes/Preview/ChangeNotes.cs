@@ -1,13 +1,14 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Installation.Diagnostics;
+using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 using Cavra.Actors.WorkerAgent.Kubernetes.Pods;
 using Cavra.Actors.WorkerAgent.Kubernetes.Rollback;
 
 namespace Cavra.Actors.WorkerAgent.Kubernetes.Preview;
 
-/// <summary>Adds to the preview of a typed command what an undo cannot bring back, and which controller may revert a change.</summary>
-internal sealed class TypedChangeNotes(KubernetesApiClient client)
+/// <summary>Adds to a preview what an undo cannot bring back, and which controller may revert a change.</summary>
+internal sealed class ChangeNotes(KubernetesApiClient client)
 {
     private const string OwnEviction = "Warning: this pod runs the command, so the drain would wait for itself. "
         + "Add --pod-selector 'app.kubernetes.io/name!=cavra-worker'.\n";
@@ -18,6 +19,13 @@ internal sealed class TypedChangeNotes(KubernetesApiClient client)
 
     /// <summary>How many of the deleted objects are pods that have already ended.</summary>
     internal int EndedPodCount { get; private set; }
+
+    /// <summary>Returns the notes for a typed command or a change with an offered undo. Otherwise, returns null.</summary>
+    internal static ChangeNotes? ForPreview(StepExecution preview, KubernetesSession session)
+    {
+        var change = preview.PreviewedStep ?? preview.Planned!.FindPreviewed(preview.LaterSteps);
+        return session.Cluster.IsTyped || change?.OfferedUndo is not null ? new(session.Client) : null;
+    }
 
     internal string DescribeCreation(KubernetesRequestInfo request, JsonObject created)
     {
