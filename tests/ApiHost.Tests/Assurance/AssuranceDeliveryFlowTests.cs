@@ -122,6 +122,33 @@ public sealed class AssuranceDeliveryFlowTests(AssuranceServerFixture fixture) :
     }
 
     [Fact]
+    public async Task WorkerRun_AfterRunsThatLeftAcceptedRetries_SendsEachOnceBeforeItsDelayEnds()
+    {
+        var tenant = fixture.CreateTenant();
+        List<string> deliveries = [];
+        for (var i = 0; i < 2; i++)
+        {
+            fixture.Receiver.EnqueueResponse(503);
+            var failed = await tenant.PostJsonAsync(AuditsPath, new { delivery_provider = "webhook", retries = 0 });
+            deliveries.Add(GetTextAtPath(failed, "delivery_plan.delivery_id"));
+        }
+
+        int CountRequests() => fixture.Receiver.Requests.Count(request => deliveries.Exists(request.Body.Contains));
+        var plan = GetTextAtPath(await tenant.PostJsonAsync(AuditsPath + "/retry-plan", new { }), "plan.retry_plan_id");
+        await tenant.PostJsonAsync($"{AuditsPath}/retry-plans/{plan}/acknowledgements", new { provider = "webhook", acknowledged_by = "rm" });
+        await tenant.PostJsonAsync(AuditsPath + "/worker-run", new { execute = true, retry_policy = new { max_retry_attempts = 1 } });
+        CountRequests().ShouldBe(2, "neither accepting nor a run with a lower limit sends anything");
+
+        foreach (var expected in new[] { 3, 4, 4 })
+        {
+            await tenant.PostJsonAsync(AuditsPath + "/worker-run", new { execute = true, max_retry_deliveries = 1 });
+            CountRequests().ShouldBe(expected);
+        }
+
+        GetTextAtPath(await tenant.GetJsonAsync(AuditsPath + "/worker-health"), "alert_level").ShouldBe("healthy");
+    }
+
+    [Fact]
     public async Task WorkerRun_EachRetryDecision_RetriesOnlyAcceptedOrResolved()
     {
         var tenant = fixture.CreateTenant();

@@ -12,11 +12,11 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
     private const string AuditsPath = DrillsPath + "/acknowledgements/audit-delivery";
 
     [Fact]
-    public async Task AcknowledgeRetries_OffersFiveDecisionsAndRecordsSelection()
+    public async Task FailedDelivery_DeferredAndThenAccepted_IsSentOnce()
     {
         using var client = fixture.Installation.CreateClient("operator");
         fixture.Receiver.EnqueueResponse(503);
-        await PostJsonAsync(client, AuditsPath, new { delivery_provider = "webhook", retries = 0 });
+        var failed = await PostJsonAsync(client, AuditsPath, new { delivery_provider = "webhook", retries = 0 });
         // Deciding on a retry that is not due yet also plans it again. In the nightly run, SpecificationTourTests checks that case.
         var delay = NightlyRun.IsActive ? 0 : 15;
         await PostJsonAsync(client, AuditsPath + "/retry-plan", new { retry_policy = new { retry_delay_minutes = delay } });
@@ -64,6 +64,33 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         await Assertions.Expect(evidence).ToContainTextAsync("Ack audit worker health");
         await Assertions.Expect(evidence).ToContainTextAsync("Retry acknowledgement");
         await Assertions.Expect(evidence).Not.ToContainTextAsync("gord");
+        await AcceptAndSendAsync(person, failed.GetProperty("delivery_plan").GetProperty("delivery_id").ToString());
+    }
+
+    /// <summary>The retry is not due for 15 minutes, and a live run of this hour has already sent nothing.</summary>
+    private async Task AcceptAndSendAsync(BrowserUser person, string deliveryId)
+    {
+        var page = person.Page;
+        var dialog = page.GetByRole(AriaRole.Dialog);
+
+        // A health alert names the failed delivery too.
+        int CountRequests() => fixture.Receiver.Requests.Count(request => request.Body.Contains(deliveryId) && !request.Body.Contains("health_id"));
+        await page.GetByRole(AriaRole.Button, new() { Name = "Ack Retry" }).ClickAsync();
+        await dialog.GetByLabel("Reason").FillAsync("The receiver is back.");
+        await dialog.GetByRole(AriaRole.Button, new() { Name = "Accept", Exact = true }).ClickAsync();
+        await dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        CountRequests().ShouldBe(1, "accepting sends nothing");
+
+        foreach (var expected in new[] { "The retry worker sent", "The retry worker was not started" })
+        {
+            await ChooseOtherActionAsync(person, "Send accepted retries");
+            await dialog.GetByRole(AriaRole.Button, new() { Name = "Send", Exact = true }).ClickAsync();
+            await page.GetByText(expected).WaitForAsync();
+            await dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
+            CountRequests().ShouldBe(2);
+        }
+
+        await page.GetByText("Notification retry worker: healthy.").WaitForAsync();
     }
 
     private static async Task ChooseOtherActionAsync(BrowserUser person, string action)
@@ -80,9 +107,10 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         await person.Page.GetByText("Alert sent.").WaitForAsync();
     }
 
-    private static async Task PostJsonAsync(HttpClient client, string path, object body)
+    private static async Task<JsonElement> PostJsonAsync(HttpClient client, string path, object body)
     {
         using var response = await client.PostAsJsonAsync(path, body);
         response.IsSuccessStatusCode.ShouldBeTrue(await response.Content.ReadAsStringAsync());
+        return await response.Content.ReadFromJsonAsync<JsonElement>();
     }
 }

@@ -37,6 +37,8 @@ export interface Action {
 
 type Answer = Record<string, unknown>
 
+const maxRetriesAllowedByApi = 25
+
 const icons: Partial<Record<Tone, IconName>> = { ok: 'completed', wait: 'waiting', bad: 'failed' }
 
 const useEvidence = (kind: string, limit: number) =>
@@ -74,7 +76,7 @@ export function useActions(health: Health | undefined): Action[] {
   const undecided = withoutRetry(retryPlans, health?.connector_delivery_failure_count ?? 0, Date.now())
   const none = routes.length === 0 && 'All notifications are already acknowledged'
   const runWorker = async (isDryRun: boolean) => {
-    const { data, response } = await api.POST(`${audit}/worker-run`, { body: { ...by, dry_run: isDryRun } })
+    const { data, response } = await api.POST(`${audit}/worker-run`, { body: { ...by, dry_run: isDryRun, max_retry_deliveries: maxRetriesAllowedByApi } })
     const result = runResult(data as unknown as RunAnswer, response.headers.get('Idempotent-Replayed') === 'true')
     await say(result.tone, result.text)
   }

@@ -34,4 +34,6 @@ it('claims a run only when one was recorded', () => {
   expect(runResult({ run }, false)).toEqual({ tone: 'ok', text: 'Dry run recorded: 1 retry would be sent.' })
   expect(runResult({ run }, true).text).toMatch(/^The retry worker was not started, .* \d\d:05\. The result of that run is valid until \d\d:00/)
   expect(runResult({ run: { ...run, status: 'failed' } }, false).tone).toBe('bad')
+  const live = (success: boolean) => runResult({ run: { ...run, dry_run: false }, retry_results: [{ delivery: { success }, skipped: null }] }, false)
+  expect([live(true).tone, live(false).tone]).toEqual(['ok', 'bad'])
 })

@@ -60,17 +60,24 @@ export function withoutRetry(plans: readonly EvidenceRow[], failing: number, now
 
 export interface RunAnswer {
   run: { generated_at: string; status: string; dry_run: boolean; schedule: { window_end: string }; summary: { selected_retry_count: number } }
+  retry_results?: { delivery: { success: boolean } | null; skipped: string | null }[]
 }
 
 /** What came of running the worker by hand. In each window of its schedule the same decisions make one run: the API answers with that one again. */
-export function runResult({ run }: RunAnswer, isRepeated: boolean): { tone: Tone; text: string } {
+export function runResult({ run, retry_results: results = [] }: RunAnswer, isRepeated: boolean): { tone: Tone; text: string } {
   if (isRepeated) {
     const [from, until] = [run.generated_at, run.schedule.window_end].map((at) => minute(Date.parse(at)))
     return { tone: 'wait', text: `The retry worker was not started, because nothing has changed since it last ran at ${from}. The result of that run is valid until ${until}.` }
   }
   if (run.status === 'failed') return { tone: 'bad', text: 'The retry worker failed. The error has been logged.' }
-  const selected = count(run.summary.selected_retry_count, 'retry', 'retries')
-  return { tone: 'ok', text: run.dry_run ? `Dry run recorded: ${selected} would be sent.` : `The retry worker sent ${selected}.` }
+  const selected = run.summary.selected_retry_count
+  const retries = (n: number) => count(n, 'retry', 'retries')
+  if (run.dry_run) return { tone: 'ok', text: `Dry run recorded: ${retries(selected)} would be sent.` }
+  if (selected === 0) return { tone: 'calm', text: 'Nothing was sent, because no accepted retry is waiting.' }
+  const delivered = results.filter((result) => result.delivery?.success).length
+  if (delivered === selected) return { tone: 'ok', text: `The retry worker sent ${retries(delivered)}.` }
+  const cause = results.some((result) => result.skipped === 'connector_config_not_configured') ? 'A connector is no longer configured.' : 'Review the failed deliveries.'
+  return { tone: 'bad', text: `${delivered} of ${retries(selected)} arrived. ${cause}` }
 }
 
 const minute = (at: number): string => new Date(at).toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit' })

@@ -97,11 +97,15 @@ public static class AuditRetryPlanner
         var delay = GetRetryDelayMinutes(progress.Failures, policy);
         var failedAt = progress.FailedAt!.Value;
         var nextRetryAt = failedAt.AddMinutes(delay);
-        var (action, reason) =
-            progress.Failures >= policy.MaxRetryAttempts ? ("suppress",
-                $"the delivery failed {progress.Failures} times; the limit is {policy.MaxRetryAttempts} attempts")
-            : now < nextRetryAt ? ("wait", $"the delivery cannot be retried yet because it last failed less than {delay} minutes ago")
-            : ("retry", "the delivery failed and can be retried");
+        var (action, reason) = progress switch
+        {
+            _ when progress.Failures >= policy.MaxRetryAttempts =>
+                ("suppress", $"the delivery failed {progress.Failures} times; the limit is {policy.MaxRetryAttempts} attempts"),
+            // The person who accepted the retry has decided that it is due.
+            { IsAccepted: false } when now < nextRetryAt =>
+                ("wait", $"the delivery cannot be retried yet because it last failed less than {delay} minutes ago"),
+            _ => ("retry", "the delivery failed and can be retried"),
+        };
         return new(
             delivery.DeliveryId,
             delivery.AuditId,

@@ -62,17 +62,19 @@ public static class RetryWorkerPlanner
     /// <param name="deliveries">The failing deliveries and those retried since the window started.</param>
     /// <param name="plan">The retry decisions for those deliveries.</param>
     /// <param name="lastRun">The most recent run, or null if there is none.</param>
+    /// <param name="isRenewal">Whether the run needs a new ID, because the run with its usual ID left accepted retries unsent.</param>
     public static WorkerRun PlanRun(
         RunAuditWorker command,
         RetryPlan plan,
         ImmutableArray<AuditDeliveryState> deliveries,
         DateTimeOffset now,
-        WorkerRun? lastRun = null
+        WorkerRun? lastRun = null,
+        bool isRenewal = false
     )
     {
         // Force a new run ID after a failure or after the schedule is toggled. Otherwise the earlier run would be replayed, and a
         // re-enabled schedule would stay disabled.
-        var needsNewRunId = lastRun is not null && (lastRun.Status == "failed" || lastRun.Schedule.Enabled != command.Enabled);
+        var needsNewRunId = lastRun is not null && (isRenewal || lastRun.Status == "failed" || lastRun.Schedule.Enabled != command.Enabled);
         var renewedAfter = needsNewRunId ? lastRun!.RunId : lastRun?.Schedule.RenewedAfter;
         var windowStart = GetWindowStart(command.IntervalMinutes, now);
         var retryable = plan.RetryDecisions.Where(d => d.Action == "retry").ToImmutableArray();

@@ -46,9 +46,15 @@ internal sealed partial class AuditWorkerGrain(
         var now = _assurance.GetTruncatedUtcNow();
         var deliveries = await LoadDeliveriesAsync(RetryWorkerPlanner.GetWindowStart(command.IntervalMinutes, now));
         var plan = BuildRetryPlan(deliveries, command.Request.GeneratedBy, command.Policy, now);
-        var run = RetryWorkerPlanner.PlanRun(command, plan, deliveries, now, await FindLatestWorkerRunAsync());
-        var replay = await FindStoredReplyAsync(run.RunId);
-        if (replay is not null) return replay;
+        var lastRun = await FindLatestWorkerRunAsync();
+        var run = RetryWorkerPlanner.PlanRun(command, plan, deliveries, now, lastRun);
+        if (await FindStoredReplyAsync(run.RunId) is { } replay)
+        {
+            // A retry that has started is never selected again, so a live run that still selects one is no repetition.
+            if (run.DryRun || run.SelectedRetries.IsEmpty) return replay;
+            run = RetryWorkerPlanner.PlanRun(command, plan, deliveries, now, lastRun, isRenewal: true);
+        }
+
         var results = new JsonArray();
         try
         {
