@@ -38,6 +38,7 @@ internal static class ApiStartup
         app.UseMiddleware<WebConsoleMiddleware>();
         app.UseWebSockets();
         app.UseRouting();
+        app.Use(RouteValueDecoder.DecodeAsync);
         app.UseAccessControl();
         // Create the grain factory first. Mapping the routes needs the database, which is still being opened in the background.
         _ = app.Services.GetRequiredService<IGrainFactory>();

@@ -33,6 +33,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             - Field names are snake_case, and times are RFC 3339 in UTC. Unknown request fields are rejected. Later releases may add response fields.
             - Authenticate with `Authorization: Bearer TOKEN`, using a token from your [sign-in](../guides/sign-in.md#connect-an-identity-provider) or a
               [service account](../guides/sign-in.md#use-service-accounts). Requests for another tenant's objects return 404.
+            - Percent-encode a name in a path, as in `/api/v1/retention/holds/ticket:acme%2Fshop%2312`. A proxy must pass the path on without decoding it.
             - POST requests that make changes accept an `Idempotency-Key` header. For 24 hours, repeating a request with the same key and body
               returns the original response.
             - When you start a command that a person watches, send `Prefer: attended`. A change without a `timeout` then gets an hour. Add `inline-previews` to give diffs on hosts no steps of their own. Add `ask-when-unhealthy` to pause at a failed health check, which `retry` then repeats.

@@ -75,7 +75,7 @@ public sealed class AdministrationPageTests(ConsoleFixture fixture)
 
         await page.GotoAsync("/retention");
         await ClickAsync(page, "Place hold");
-        await page.GetByLabel("Ticket", new() { Exact = true }).FillAsync("LEGAL-7");
+        await page.GetByLabel("Ticket", new() { Exact = true }).FillAsync("acme/shop#7");
         await page.GetByLabel("Reason").FillAsync("claim 14");
         await ConfirmAsync(page, "Place hold");
         await ClickAsync(page, "Release");

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Retention;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Retention;
@@ -70,6 +71,9 @@ internal sealed class RetentionEndpoints(IRetentionStore store, RetentionService
             "The ticket ID. Specify either run or ticket", 200));
         var reason = body.ReadMaskedString("reason", "The reason", 2000, required: true) ?? "";
         if (sessionId is null == ticketId is null) body.Fail("run", "specify either run or ticket");
+        // The CLI refuses such a path, because a proxy could resolve it to another hold.
+        if (ticketId is not null && UrlDotSegmentDetector.FindDotSegment($"http://server/ticket:{Uri.EscapeDataString(ticketId)}") is not null)
+            body.Fail("ticket", "must not have . or .. as a path segment; place a hold on each of its runs instead");
         return (sessionId, ticketId, reason);
     }
 
