@@ -14,7 +14,7 @@ internal sealed class SampleRunbookStartupService(SampleRunbookLoader loader, Ap
     /// </summary>
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
-        if (!settings.IsDevelopment || FindSampleFolder() is not { } folder)
+        if (!settings.IsDevelopment || FindSampleFolder(configuration) is not { } folder)
             return;
         await loader.LoadSamplesAsync(folder, [.. DevelopmentFileWriter.Users.Select(p => p.Tenant).Distinct()], settings.Data, cancellationToken);
     }
@@ -34,7 +34,7 @@ internal sealed class SampleRunbookStartupService(SampleRunbookLoader loader, Ap
     /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private string? FindSampleFolder()
+    internal static string? FindSampleFolder(IConfiguration configuration)
     {
         if (configuration["RUNBOOKS"] is { Length: > 0 } configured)
             return Directory.Exists(configured) ? configured : null;

@@ -46,6 +46,22 @@ public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFile
         if (allStored) samples.Save();
     }
 
+    /// <summary>Saves one YAML sample, unless the tenant has a runbook with its ID. A failure is logged.</summary>
+    public async Task AddIfMissingAsync(string folder, string id, Actor actor, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var text = await File.ReadAllTextAsync(Path.Combine(folder, id + ".yaml"), cancellationToken);
+            var command = new PutRunbook(actor, id, text, "application/yaml", null, null) { IsCreateOnly = true };
+            var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).SaveRunbookAsync(command);
+            if ((reply.Refusal?.Detail ?? reply.Problems.FirstOrDefault()?.Message) is { } problem) LogSampleRefused(id, problem);
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            LogSampleRefused(id, e.Message);
+        }
+    }
+
     private async Task StoreSampleAsync(string tenant, string id, string text, string file, LoadedSampleTracker samples)
     {
         var catalog = grains.GetGrain<IRunbookCatalog>(tenant);

@@ -13,9 +13,20 @@ internal static class EvidenceCommands
     {
         CreateGetCommand(context),
         EvidenceArchiveCommand.Create(context),
+        CreateKeyCommand(context),
         EvidenceVerifyCommand.Create(context),
         EvidenceControlCommand.Create(context),
+        AuditLogExportCommand.Create(context),
     };
+
+    private static Command CreateKeyCommand(CliContext context) =>
+        new Command("key", "Print the public keys that verify evidence, in PEM format\nThe first is the current signing key.")
+            .WithRawApiHandler(context, "auditor", async call =>
+            {
+                foreach (var key in (await call.Client.Keys.GetAsync(call.CancellationToken)).Keys)
+                    await context.Out.WriteLineAsync(TerminalTextEscaper.EscapeMultiline(key.Pem.Trim()));
+                return ExitCodes.Ok;
+            });
 
     private static Command CreateGetCommand(CliContext context)
     {

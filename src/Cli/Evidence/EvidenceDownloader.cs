@@ -8,12 +8,12 @@ namespace Cavra.Actors.Cli.Evidence;
 internal static class EvidenceDownloader
 {
     /// <summary>Downloads an API response to a new file and returns the file's full path.</summary>
-    internal static async Task<string> SaveToNewFileAsync(ApiCommandContext call, string fileName, string requestPath)
+    internal static async Task<string> SaveToNewFileAsync(ApiCommandContext call, string fileName, string requestPath, bool isZip = true)
     {
         var path = Path.GetFullPath(fileName, call.Context.CurrentDirectory);
         var fileExistsError = new CliFailureException($"{path} already exists. Evidence is never overwritten, so choose another file name.", ExitCodes.Usage);
         if (File.Exists(path)) throw fileExistsError;
-        await DownloadAsync(call, path, requestPath, partialPath =>
+        await DownloadAsync(call, path, requestPath, isZip, partialPath =>
         {
             if (!AtomicFileMover.TryMoveWithoutOverwrite(partialPath, path)) throw fileExistsError;
         });
@@ -25,7 +25,7 @@ internal static class EvidenceDownloader
     {
         var path = Path.GetFullPath(fileName, call.Context.CurrentDirectory);
         // Copy instead of renaming, so that an existing file keeps its permissions and a link is followed.
-        return DownloadAsync(call, path, requestPath, partialPath =>
+        return DownloadAsync(call, path, requestPath, isZip: true, partialPath =>
         {
             using var source = File.OpenRead(partialPath);
             using var target = File.Create(path);
@@ -33,7 +33,7 @@ internal static class EvidenceDownloader
         });
     }
 
-    private static async Task DownloadAsync(ApiCommandContext call, string path, string requestPath, Action<string> publish)
+    private static async Task DownloadAsync(ApiCommandContext call, string path, string requestPath, bool isZip, Action<string> publish)
     {
         var partialPath = path + ".part";
         try
@@ -41,7 +41,7 @@ internal static class EvidenceDownloader
             using var progress = new EvidenceProgressPrinter(call.Context);
             await call.Api.DownloadAsync(
                 requestPath, () => new FileStream(partialPath, FileMode.Create, FileAccess.Write), progress.ReportChunk, call.CancellationToken);
-            EnsureCompleteZip(partialPath);
+            if (isZip) EnsureCompleteZip(partialPath);
             publish(partialPath);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -99,8 +99,8 @@ internal static class HostLoginAuditCommands
         if (firstPass.Verdict is (EvidenceVerdict.Intact or EvidenceVerdict.Unlisted) && !control.HasLogs)
             throw new CliFailureException(
                 $"no logs to check: {HostLoginsControl.LogCollectorRunbookId} did not run in this period, and no non-empty log file was "
-                    + "specified.\nTo collect logs from the hosts, run: "
-                    + $"{CliExecutable.Name} run start {HostLoginsControl.LogCollectorRunbookId} --ticket AUDIT-1",
+                    + "specified.\nTo collect logs from the hosts, an operator runs: "
+                    + $"{CliExecutable.Name} run start {HostLoginsControl.LogCollectorRunbookId} --ticket AUDIT-1 --env prod",
                 ExitCodes.Usage);
         var result = firstPass.Verdict is EvidenceVerdict.Intact or EvidenceVerdict.Unlisted ? verifyArchive(new(control.ProcessSession)) : firstPass;
         return EvidenceControlCommand.ReportControlResult(printer, control, result, withProof);

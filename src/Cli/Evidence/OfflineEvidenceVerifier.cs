@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using Cavra.Actors.Cli.Backups;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Evidence.Verification;
 using Cavra.Actors.Installation.Files;
@@ -19,7 +20,7 @@ internal sealed class OfflineEvidenceVerifier(CliContext context)
 
     private readonly Option<string[]> _keys = new("--key")
     {
-        Description = "Public key, in PEM format, to verify the signatures with (repeatable). The server publishes its keys at GET /api/v1/keys. By "
+        Description = "Public key, in PEM format, to verify the signatures with (repeatable). Get the keys with `cavra evidence key`. By "
             + "default, the keys in the local Cavra data directory are used.",
         HelpName = "PEM",
     };
@@ -71,7 +72,8 @@ internal sealed class OfflineEvidenceVerifier(CliContext context)
             // Current servers write the public keys file. Earlier releases left only the signing key file.
             if (new[] { data.EvidencePublicKeysFile, data.LegacyEvidenceKeyFile }.FirstOrDefault(File.Exists) is not { } keyFile)
                 throw new CliFailureException(
-                    $"no trusted key was found in {data.Root}. Pass --key PEM (from GET /api/v1/keys), or run this command with sudo on the server.",
+                    $"no trusted key was found in {data.Root}. Save the server's keys with `{CliExecutable.Name} evidence key > key.pem`, "
+                        + "and pass --key key.pem.",
                     ExitCodes.Usage
                 );
             keys.AddRange(EvidencePublicKey.ParseAllFromPem(File.ReadAllText(keyFile)));

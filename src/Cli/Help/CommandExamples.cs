@@ -126,6 +126,7 @@ internal static class CommandExamples
         "evidence get 42 -o evidence-42.zip",
         "evidence verify evidence-42.zip",
         "evidence archive --since 30d -o last-month.zip",
+        "evidence log --since 30d -o audit.csv",
         "up",
     ];
 

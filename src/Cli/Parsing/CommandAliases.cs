@@ -91,7 +91,7 @@ internal static class CommandAliases
         "--zone" => ["--timezone"],
         "--quiet" => ["--blackout"],
         "--only-reads" => ["--read-only"],
-        "--output" when path is "evidence get" or "evidence archive" => ["--file"],
+        "--output" when path is "evidence get" or "evidence archive" or "evidence log" => ["--file"],
         _ => [],
     };
 }

@@ -121,4 +121,27 @@ public sealed class AdministrationEndpointTests(ApiFixture fixture)
         controls["no-self-approval"].GetProperty("passed").GetBoolean().ShouldBeTrue();
         controls["two-people"].GetProperty("runs").GetInt32().ShouldBe(1, "runs of other tenants are excluded");
     }
+
+    [Theory]
+    [InlineData("/bin/true", 0)]
+    [InlineData("/bin/touch", 1)]
+    public async Task TwoPeopleControl_ApprovedStep_CountsOnlyAChange(string program, int changes)
+    {
+        var tenant = fixture.CreateTenant();
+        await tenant.SaveRunbookAsync("rb-gated", $"  - {{name: Gated, command: [{program}, x], critical: true}}\n");
+        await using var worker = await tenant.ConnectWorkerAsync();
+        var run = await tenant.StartSessionAsync("rb-gated");
+        await worker.AcceptNextAssignmentAsync();
+        await tenant.Viewer.WaitForStateAsync(run, "waiting_for_approval");
+        await tenant.Approver.PostAsync($"/api/v1/executions/{run}/approve", new { step_number = 1, approved = true });
+        var command = await worker.ReceiveFrameAsync("session.command");
+        await worker.SendStepStartedAsync(command);
+        await worker.SendStepResultAsync(command);
+        await tenant.Viewer.WaitForStateAsync(run, "completed");
+
+        var report = await tenant.Auditor.GetAsync("/api/v1/evidence/controls?since=2020-01-01T00:00:00Z");
+
+        var control = report["controls"].EnumerateArray().Single(c => c.GetProperty("name").GetString() == "two-people");
+        (control.GetProperty("passed").GetBoolean(), control.GetProperty("checked").GetInt32()).ShouldBe((true, changes));
+    }
 }

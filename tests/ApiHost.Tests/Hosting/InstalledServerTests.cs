@@ -59,6 +59,7 @@ public sealed class InstalledServerTests : IDisposable
             ["ADMIN_TENANT"] = "acme",
             ["ADMINS"] = "Ann@example.com,s-bob,eve@contoso.example",
             ["INITIAL_PRESET"] = "team",
+            ["RUNBOOKS"] = "",
             ["ADMINS_ARE_AUDITORS"] = "true",
             ["CLI:CLIENT_ID"] = "cli",
             ["PERSON_CLIENTS"] = "portal",
@@ -90,6 +91,8 @@ public sealed class InstalledServerTests : IDisposable
         var unlisted = host.CreateClient(CreateToken("'sub':'s-bob','name':'bob','azp':'self-registered'"));
         var vote = new { step_number = 1, approved = true };
         (await person.GetAsync("/api/v1/audit")).Status.ShouldBe(200);
+        (await person.GetAsync("/api/v1/runbooks"))["items"].EnumerateArray().Select(runbook => runbook.GetProperty("runbook_id").GetString())
+            .ShouldBe(["rb-host-logins"]);
         (await person.PostAsync("/api/v1/executions/1/approve", vote)).Status.ShouldBe(404);
         (await unlisted.PostAsync("/api/v1/executions/1/approve", vote)).ShouldBeProblem(403, "person_required")
             ["detail"].GetString().ShouldMention("self-registered ... CAVRA_PERSON_CLIENTS");

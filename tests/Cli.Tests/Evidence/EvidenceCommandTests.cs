@@ -86,7 +86,7 @@ public sealed class EvidenceCommandTests : IDisposable
         (await _cli.RunAsync("evidence", "verify", await WriteBundleFileAsync(), "--key", _cli.WriteFile("no.pem", "no key"))).ShouldBe(2);
         (await _cli.RunAsync("evidence", "verify", await WriteBundleFileAsync(), "--key", WritePublicKeyFile(_evidence.Key), "--anchor", "absent")).ShouldBe(2);
         (await _cli.WithVariable("CAVRA_DATA", Path.Combine(_cli.Folder, "empty")).RunAsync("evidence", "verify", await WriteBundleFileAsync())).ShouldBe(2);
-        _cli.Error.ShouldContain("Pass --key PEM");
+        _cli.Error.ShouldContain("evidence key > key.pem");
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class ReadGrantSystemTests(NginxHostFixture site) : IClassFixture<
         string[] reports =
         [
             "grant list", $"grant show {grant}", $"run show {granted}", "evidence verify read.zip",
-            "evidence control two-people read.zip --proof", "evidence control no-self-approval read.zip --proof", $"grant revoke {grant}",
+            "evidence control no-self-approval read.zip --proof", $"grant revoke {grant}",
         ];
         foreach (var command in reports)
         {

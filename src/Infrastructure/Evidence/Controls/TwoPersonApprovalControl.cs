@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Evidence.Controls;
@@ -22,6 +23,7 @@ internal sealed class TwoPersonApprovalControl : AuditControl
             var approvalIds = session.GetCoveringApprovals(command).ToHashSet(StringComparer.Ordinal);
             var approvingVotes = session.Votes.Where(v => approvalIds.Contains(v.ApprovalId) && session.IsIndependentApproval(v)).ToList();
             if (approvingVotes.Count == 0 && (command.IsReadOnly || command.IsRowPreview)) continue;
+            if (IsRead(session, command, isApproved: approvingVotes.Count > 0 && session.EmergencyRequest is null)) continue;
             isChange = true;
             proofs.AddRange(approvingVotes.Select(SessionAuditTrail.CreateVoteProof));
             if (approvingVotes.Count > 0) continue;
@@ -46,6 +48,12 @@ internal sealed class TwoPersonApprovalControl : AuditControl
             : session.CreateFinding(
                 ControlResult.Exception, $"no second person approved step {string.Join(", ", steps)}{FormatDiscountedVotes(session)}{FormatEmergencySuffix(session)}", proofs));
     }
+
+    /// <summary>A command that only appears to read could change something, so it remains an exception unless it was approved.</summary>
+    private static bool IsRead(SessionAuditTrail session, SentCommand command, bool isApproved) =>
+        command is { IsRollback: false, IsSignedPreview: false }
+        && session.SessionEvidence.ReadingSteps.TryGetValue(command.Step, out var effect)
+        && (isApproved || effect == EffectAction.Read);
 
     private static IEnumerable<string> GetOtherApprovers(SessionAuditTrail session) =>
         session.Votes.Where(v => session.IsIndependentApproval(v) || v.Basis == VoteBasis.TeamOfTwo.ToWireName())

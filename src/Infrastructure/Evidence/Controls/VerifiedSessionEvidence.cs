@@ -1,6 +1,7 @@
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Evidence.Controls;
 
@@ -12,4 +13,7 @@ public sealed record VerifiedSessionEvidence(Manifest Manifest, IReadOnlyList<St
 {
     /// <summary>The credential leases from <c>credentials.json</c>.</summary>
     public ImmutableArray<CredentialLease> Leases { get; init; } = [];
+
+    /// <summary>The steps that <c>runs.csv</c> treats as reads, with their effects from <c>session.json</c>. Early releases recorded none.</summary>
+    internal IReadOnlyDictionary<int, EffectAction> ReadingSteps { get; init; } = ImmutableDictionary<int, EffectAction>.Empty;
 }

@@ -2,9 +2,11 @@ using System.IO.Compression;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Evidence.Bundles;
+using Cavra.Actors.Evidence.Controls;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Evidence.Verification;
@@ -23,6 +25,7 @@ internal sealed class SessionBundleVerifier
     private readonly SignedZipReader _members;
     private readonly ChainHashFileStore? _hashes;
     private readonly VerifiedSessionObserver? _observer;
+    private readonly Dictionary<int, EffectAction> _readingSteps = [];
     private ImmutableArray<CredentialLease> _leases = [];
 
     /// <summary>Creates a verifier for the files of a bundle.</summary>
@@ -66,7 +69,18 @@ internal sealed class SessionBundleVerifier
     private void NotifyObserver(VerifiedSessionObserver observer, Manifest manifest, EventChainVerifier eventVerifier)
     {
         using var policy = JsonDocument.Parse(_members.ReadAllBytes(EvidenceMemberNames.Policy, MaxBufferedMemberBytes));
-        observer.OnSessionVerified(new(manifest, eventVerifier.RetainedEvents, policy.RootElement) { Leases = _leases });
+        observer.OnSessionVerified(
+            new(manifest, eventVerifier.RetainedEvents, policy.RootElement) { Leases = _leases, ReadingSteps = _readingSteps });
+    }
+
+    private void ReadStepEffects(JsonElement session)
+    {
+        foreach (var step in SessionAuditTrail.GetJsonArray(session, "steps"))
+        {
+            var action = SessionAuditTrail.GetJsonString(SessionAuditTrail.GetJsonProperty(step, "effect"), "action");
+            if (WireNames<EffectAction>.TryParse(action, out var effect) && effect != EffectAction.Change)
+                _readingSteps[step.GetProperty("step_number").GetInt32()] = effect;
+        }
     }
 
     private void ReadLeases(Manifest manifest)
@@ -123,6 +137,7 @@ internal sealed class SessionBundleVerifier
                 || root.GetProperty("last_event_seq").GetInt64() != manifest.Head.EventId || root.GetProperty("state").GetString() != manifest.State)
                 AddFinding(EvidenceMemberNames.Session, "does not match the run that is listed in the manifest");
             WarnAboutRestores(manifest, root);
+            if (_observer is not null) ReadStepEffects(root);
         }
 
         var outputs = manifest.Members.Select(m => (Member: m, Output: EvidenceMemberNames.ParseOutputName(m.Name)))
