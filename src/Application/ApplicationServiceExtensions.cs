@@ -5,6 +5,7 @@ using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Application.Policy;
+using Cavra.Actors.Application.Removals;
 using Cavra.Actors.Application.Retention;
 using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Application.SampleData;
@@ -42,6 +43,7 @@ public static class ApplicationServiceExtensions
         .AddSingleton<TargetProposalService>()
         .AddSingleton<GrantOfferBuilder>()
         .AddSingleton<ScheduleBlockFinder>()
+        .AddSingleton<DependentRunService>()
         .AddSingleton<GrantRequestService>()
         .AddSingleton<GrantVariantPlanner>()
         .AddSingleton<GrantService>()

@@ -21,6 +21,7 @@ using Cavra.Actors.ApiHost.Endpoints.Notifications;
 using Cavra.Actors.ApiHost.Endpoints.Operations;
 using Cavra.Actors.ApiHost.Endpoints.People;
 using Cavra.Actors.ApiHost.Endpoints.Policy;
+using Cavra.Actors.ApiHost.Endpoints.Removals;
 using Cavra.Actors.ApiHost.Endpoints.Runbooks;
 using Cavra.Actors.ApiHost.Endpoints.Schedules;
 using Cavra.Actors.ApiHost.Endpoints.Sources;
@@ -100,6 +101,7 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(Page<HostResult>))]
 [JsonSerializable(typeof(HostKeyScan))]
 [JsonSerializable(typeof(Page<CredentialReference>))]
+[JsonSerializable(typeof(RemovalPreview))]
 [JsonSerializable(typeof(Page<NotificationConnectorView>))]
 [JsonSerializable(typeof(WorkerEnrollment))]
 [JsonSerializable(typeof(IssuedWorkerToken))]

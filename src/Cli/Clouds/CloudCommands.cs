@@ -30,7 +30,8 @@ internal static class CloudCommands
             new("LABELS", cloud => TargetFormatter.FormatLabels(cloud.Labels))),
         Resource.CreateShowCommand(context, "Show a cloud's settings and its latest changes", PrintWithChangesAsync),
         CreateCheckCommand(context),
-        CreateRemoveCommand(context),
+        Resource.CreateTargetRemoveCommand(
+            context, "Remove a cloud from the inventory, with the keys that `cavra cloud add` stored", CloudKeys.DeleteUnusedAsync),
     };
 
     /// <summary>Returns the value of a request's <c>target</c> field.</summary>
@@ -67,17 +68,5 @@ internal static class CloudCommands
         var ticket = new Option<string?>("--ticket", "-t") { Description = "Ticket ID for the test run (default: CHECK-CLOUD)", HelpName = "ID" };
         var command = new Command("check", "Look for a cloud's programs on a worker, and run its check command with each login") { name, ticket };
         return command.WithApiHandler(context, "admin", call => CheckAsync(call, call.GetValue(name), call.GetValue(ticket)));
-    }
-
-    private static Command CreateRemoveCommand(CliContext context)
-    {
-        var name = Resource.CreateNameArgument();
-        var command = new Command("remove", "Remove a cloud from the inventory, with the keys that `cavra cloud add` stored") { name };
-        return command.WithApiHandler(context, "admin", async call =>
-        {
-            var cloud = await call.Client.Clouds[call.GetValue(name)].DeleteAsync(call.CancellationToken);
-            await CloudKeys.DeleteUnusedAsync(call, cloud);
-            return call.Printer.PrintResponse(cloud, $"{cloud.Name} removed");
-        });
     }
 }

@@ -48,4 +48,22 @@ internal sealed record ResourceCommandFactory<T>(string Noun, Func<CavraClient, 
             return call.Printer.PrintResponse(resource, $"{resource["name"]} removed");
         });
     }
+
+    /// <summary>Creates the <c>remove</c> command of a kind of target, which also names what depends on the target.</summary>
+    /// <param name="cleanUp">Deletes what the kind's <c>add</c> command stored for the removed target.</param>
+    internal Command CreateTargetRemoveCommand(CliContext context, string description, Func<ApiCommandContext, T, Task>? cleanUp = null)
+    {
+        var name = CreateNameArgument();
+        return new Command("remove", description) { name }.WithApiHandler(context, "admin", call =>
+        {
+            var path = GetResourcePath(call, call.GetValue(name));
+            return DependentReporter.RemoveAsync(call, path + "/removal", async () =>
+            {
+                var target = await call.Api.SendAsync<T>(new(HttpMethod.Delete, path), call.CancellationToken);
+                var exitCode = call.Printer.PrintResponse(target, $"{call.GetValue(name)} removed");
+                if (cleanUp is not null) await cleanUp(call, target);
+                return exitCode;
+            });
+        });
+    }
 }

@@ -109,13 +109,18 @@ internal static class CredentialCommands
         var scope = new Option<string?>("--scope") { Description = "Remove only the value for this environment", HelpName = "dev|staging|prod" };
         scope.AcceptOnlyFromAmong(Environments);
         var command = new Command("remove", "Remove a credential from one or all environments") { id, scope };
-        return command.WithApiHandler(context, "admin", async call =>
+        return command.WithApiHandler(context, "admin", call =>
         {
             var environment = call.GetValue(scope);
-            var removed = await call.Client.Credentials[call.GetValue(id)].DeleteAsync(new() { Scope = environment }, call.CancellationToken);
-            if (environment is not null || call.Printer.IsJson) PrintCredential(call, removed, "removed");
-            else call.Printer.PrintLine($"{call.GetValue(id)} removed from all environments");
-            return ExitCodes.Ok;
+            var credential = call.Client.Credentials[call.GetValue(id)];
+            var query = environment is null ? "" : $"?scope={environment}";
+            return DependentReporter.RemoveAsync(call, $"{credential.Path}/removal{query}", async () =>
+            {
+                var removed = await credential.DeleteAsync(new() { Scope = environment }, call.CancellationToken);
+                if (environment is not null || call.Printer.IsJson) PrintCredential(call, removed, "removed");
+                else call.Printer.PrintLine($"{call.GetValue(id)} removed from all environments");
+                return ExitCodes.Ok;
+            });
         });
     }
 

@@ -29,7 +29,8 @@ internal static class DatabaseCommands
         Resource.CreateShowCommand(context, "Show a database's connection settings, who can query it and its latest changes", PrintWithChangesAsync),
         CreateCheckCommand(context),
         DatabaseGrantsCommand.Create(context),
-        CreateRemoveCommand(context),
+        Resource.CreateTargetRemoveCommand(
+            context, "Remove a database from the inventory, with the passwords that `cavra db add` stored", DatabasePasswords.DeleteUnusedAsync),
     };
 
     internal static void PrintDatabase(ApiCommandContext call, InventoryDatabase database) => call.Printer.PrintFields(
@@ -60,18 +61,6 @@ internal static class DatabaseCommands
             var request = new DatabaseCheck { TicketId = call.GetValue(ticket) };
             var session = await call.Client.Databases[call.GetValue(name)].Check.PostAsync(request, call.CancellationToken);
             return await DoCommand.WatchCommandAsync(call, session, null);
-        });
-    }
-
-    private static Command CreateRemoveCommand(CliContext context)
-    {
-        var name = Resource.CreateNameArgument();
-        var command = new Command("remove", "Remove a database from the inventory, with the passwords that `cavra db add` stored") { name };
-        return command.WithApiHandler(context, "admin", async call =>
-        {
-            var database = await call.Client.Databases[call.GetValue(name)].DeleteAsync(call.CancellationToken);
-            await DatabasePasswords.DeleteUnusedAsync(call, database);
-            return call.Printer.PrintResponse(database, $"{database.Name} removed");
         });
     }
 }

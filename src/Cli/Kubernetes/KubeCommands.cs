@@ -26,7 +26,8 @@ internal static class KubeCommands
             new("LABELS", cluster => TargetFormatter.FormatLabels(cluster.Labels))),
         Resource.CreateShowCommand(context, "Show a cluster's connection settings, limits and latest changes", PrintWithChangesAsync),
         CreateCheckCommand(context),
-        CreateRemoveCommand(context),
+        Resource.CreateTargetRemoveCommand(
+            context, "Remove a cluster, and the credential that `cavra kube add` stored for it", DeleteOwnCredentialAsync),
         KubeRbacCommand.Create(context),
     };
 
@@ -74,19 +75,6 @@ internal static class KubeCommands
     }
 
     private static string FormatNamespaces(KubernetesCluster cluster) => cluster.Namespaces.Count > 0 ? cluster.Namespaces.ToText() : "all";
-
-    private static Command CreateRemoveCommand(CliContext context)
-    {
-        var name = Resource.CreateNameArgument();
-        var command = new Command("remove", "Remove a cluster, and the credential that `cavra kube add` stored for it") { name };
-        return command.WithApiHandler(context, "admin", async call =>
-        {
-            var cluster = await call.Client.KubeClusters[call.GetValue(name)].DeleteAsync(call.CancellationToken);
-            var exitCode = call.Printer.PrintResponse(cluster, $"{cluster.Name} removed");
-            await DeleteOwnCredentialAsync(call, cluster);
-            return exitCode;
-        });
-    }
 
     private static Task PrintWithChangesAsync(ApiCommandContext call, KubernetesCluster cluster)
     {

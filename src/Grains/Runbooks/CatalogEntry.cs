@@ -1,6 +1,7 @@
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Runbooks;
@@ -33,6 +34,7 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
         Origin = Document.Origin,
         Tags = Runbook.Tags.IsEmpty ? null : Runbook.Tags,
         UsedRunbookIds = [.. Runbook.Uses.Select(use => use.RunbookId)],
+        TargetKeys = NamedTargetFinder.ListKeys(Runbook),
         CredentialIds = [.. Runbook.EnumerateAllSteps().SelectMany(s => s.Step.Credentials).Select(c => c.Id).Distinct(StringComparer.Ordinal)],
     };
 

@@ -7,7 +7,7 @@ internal static class TeamRouteRules
     private const string Filtered = """
         executions executions/counts executions/histogram /ws/executions/{id} events approvals investigations account-requests
         runbooks runbook-catalog runbook-proposals runbook-proposals/{id} schedules hooks
-        hosts host-selection host-results kube-clusters databases clouds credentials/leases credentials/{id}/usage
+        hosts host-selection host-results kube-clusters databases clouds credentials/leases credentials/{id}/usage credentials/{id}/removal
         workers workers/{id} workers/{id}/drain workers/{id}/drain/keep workers/{id}/undrain workers/{id}/unregister worker-history
         evidence evidence/archive evidence/controls break-glass break-glass/{id} notifications notifications/{id}/resend policy/trials
         grants grants/{id} grants/{id}/revoke executions/undo executions/undo/preview

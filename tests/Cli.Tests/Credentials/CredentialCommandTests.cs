@@ -90,7 +90,10 @@ public sealed class CredentialCommandTests
         await using var api = (await StandInApi.StartAsync())
             .AddResponse("GET /api/v1/credentials?limit=200", $$"""{"items":[{{CredentialJson}}],"next_cursor":null}""")
             .AddResponse("DELETE /api/v1/credentials/cred-a", CredentialJson)
-            .AddResponse("DELETE /api/v1/credentials/cred-a?scope=dev", CredentialJson);
+            .AddResponse("DELETE /api/v1/credentials/cred-a?scope=dev", CredentialJson)
+            .AddResponse("GET /api/v1/credentials/cred-a/removal?scope=dev", """
+                {"dependents":[{"kind":"run","name":"7","is_withdrawn":true},{"kind":"host","name":"web-1","is_withdrawn":false}],"hidden_count":2}
+                """);
         using var cli = new CliTestHarness(api);
 
         (await cli.RunAsync("credential", "list")).ShouldBe(0, cli.Error);
@@ -100,6 +103,7 @@ public sealed class CredentialCommandTests
         cli.Out.ShouldContain("cred-a removed from all environments");
         (await cli.RunAsync("credential", "remove", "cred-a", "--scope", "dev")).ShouldBe(0, cli.Error);
         cli.Out.ShouldContain("cred-a removed: scope dev");
+        foreach (var line in new[] { "could not check", "cancelled run 7", "used by host web-1", "2 more" }) cli.Error.ShouldContain(line);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using Cavra.Actors.ConsoleTests.Browser;
+using Cavra.Actors.ConsoleTests.Pages;
 using Microsoft.Playwright;
 
 namespace Cavra.Actors.ConsoleTests.Hosts;
@@ -31,7 +32,11 @@ public sealed class ConsoleInventoryTests(ConsoleFixture fixture)
         await page.GetByRole(AriaRole.Heading, new() { Name = "added-1" }).WaitForAsync();
         await page.GetByText("deploy@added-1, port 22").WaitForAsync();
         await page.GetByText("no host key").WaitForAsync();
+        using var client = fixture.Installation.CreateClient("admin");
+        await ConsoleTestRunbooks.SaveRunbookAsync(client, "rb-added", "runbook_id: rb-added\ntitle: Added\nhosts: added-1\nsteps: [{command: [uptime]}]");
         await page.GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
+        await page.GetByRole(AriaRole.Dialog).GetByText("runbook rb-added").WaitForAsync();
+        (await PageQualityChecker.FindAccessibilityViolationsAsync(page, "'dialog'", "console-remove-host")).ShouldBeEmpty();
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
         await page.GetByRole(AriaRole.Heading, new() { Name = "Hosts", Exact = true }).WaitForAsync();
         await page.GetByRole(AriaRole.Link, new() { Name = "added-1" }).WaitForAsync(new() { State = WaitForSelectorState.Detached });

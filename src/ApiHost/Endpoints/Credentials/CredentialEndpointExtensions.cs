@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Endpoints.Removals;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Credentials;
 
@@ -5,7 +6,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
 internal static class CredentialEndpointExtensions
 {
-    public static IServiceCollection AddCredentialEndpoints(this IServiceCollection services) => services.AddCredentialLeases().AddLeaseCleanup();
+    public static IServiceCollection AddCredentialEndpoints(this IServiceCollection services) =>
+        services.AddCredentialLeases().AddLeaseCleanup().AddSingleton<DependentFinder>();
 
     public static void MapCredentialEndpoints(this IEndpointRouteBuilder routes)
     {

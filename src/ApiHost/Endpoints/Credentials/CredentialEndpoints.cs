@@ -5,6 +5,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Removals;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Memory;
@@ -27,6 +28,7 @@ internal sealed class CredentialEndpoints(
     ICredentialLedger ledger,
     EnvironmentAuthorizer environmentAuthorizer,
     RunAuthorizer runs,
+    DependentRunService dependentRuns,
     TimeProvider time
 )
 {
@@ -173,8 +175,10 @@ internal sealed class CredentialEndpoints(
         var query = new QueryParameterReader(context);
         var scope = query.GetEnum<TargetEnvironment>("scope");
         if (!await query.ValidateOrWriteProblemAsync()) return;
-        await NamedResourceHelper.WriteEditResultAsync(context, await editor.RemoveCredentialAsync(
-            NamedResourceHelper.GetAuthor(context), NamedResourceHelper.GetResourceName(context), scope, context.RequestAborted));
+        var author = NamedResourceHelper.GetAuthor(context);
+        var edit = await editor.RemoveCredentialAsync(author, NamedResourceHelper.GetResourceName(context), scope, context.RequestAborted);
+        if (edit.Item is { } removed) await dependentRuns.WithdrawAsync(author, new(RemovedItem.CredentialKind, removed.CredentialId, scope));
+        await NamedResourceHelper.WriteEditResultAsync(context, edit);
     }
 
     // Secrets must never cross the network in plaintext, so require TLS or a loopback connection. Returns false after writing an error

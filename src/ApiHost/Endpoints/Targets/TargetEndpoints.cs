@@ -1,7 +1,9 @@
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Removals;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Removals;
 using Cavra.Actors.Application.Targets;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Queries;
@@ -39,7 +41,11 @@ internal sealed class TargetEndpoints<T>(
             ErrorCodes = [.. options.PutErrorCodes, ApiError.SecondAdminRequired],
         }).RequireAuthorization(AccessPolicies.Admin);
         var deleteRemark = options.DeleteRemark is null ? "" : ". " + options.DeleteRemark;
-        group.MapTypedDelete("/{id}", DeleteAsync, new RouteDoc($"Delete a {options.Noun}{deleteRemark}")
+        var dependents = routes.ServiceProvider.GetRequiredService<DependentFinder>();
+        var dependentRuns = routes.ServiceProvider.GetRequiredService<DependentRunService>();
+        group.MapTypedGet("/{id}/removal", context => PreviewRemovalAsync(context, dependents),
+            new RouteDoc($"Preview what deleting a {options.Noun} would affect")).RequireAuthorization(AccessPolicies.Admin);
+        group.MapTypedDelete("/{id}", context => DeleteAsync(context, dependentRuns), new RouteDoc($"Delete a {options.Noun}{deleteRemark}")
         {
             ErrorCodes = options.DeleteErrorCodes,
         }).RequireAuthorization(AccessPolicies.Admin);
@@ -84,9 +90,19 @@ internal sealed class TargetEndpoints<T>(
         return new() { Body = edit.Item, Refusal = edit.Refusal, Status = edit.IsNew ? StatusCodes.Status201Created : null };
     }
 
-    private async Task<ApiResult<T>> DeleteAsync(HttpContext context)
+    private async Task<ApiResult<RemovalPreview>> PreviewRemovalAsync(HttpContext context, DependentFinder dependents)
     {
-        var edit = await editor.RemoveAsync(NamedResourceHelper.GetResourceName(context), NamedResourceHelper.GetAuthor(context));
+        if (await Finder.FindOrWriteProblemAsync(context) is not { } target)
+            return ApiResult<RemovalPreview>.ProblemWritten;
+        return await dependents.PreviewAsync(AuthenticatedCaller.FromContext(context).Actor, RemovedItem.ForTarget(target), context.RequestAborted);
+    }
+
+    private async Task<ApiResult<T>> DeleteAsync(HttpContext context, DependentRunService dependentRuns)
+    {
+        var author = NamedResourceHelper.GetAuthor(context);
+        var edit = await editor.RemoveAsync(NamedResourceHelper.GetResourceName(context), author);
+        if (edit.Item is { } removed)
+            await dependentRuns.WithdrawAsync(author, RemovedItem.ForTarget(removed));
         return new() { Body = edit.Item, Refusal = edit.Refusal };
     }
 

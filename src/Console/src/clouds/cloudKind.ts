@@ -82,6 +82,7 @@ export const cloudKind: TargetKind<InventoryCloud> = {
     },
   ],
   fieldByErrorCode: {},
+  collection: 'clouds',
   describeRemoval: () => 'New runs can no longer use this cloud. The account and its credentials are not deleted.',
   list: async (limit, signal) => (await get('/api/v1/clouds', { params: { query: { limit } }, signal })).items,
   load: (id, signal) => get(path, { params: { path: { id } }, signal }),

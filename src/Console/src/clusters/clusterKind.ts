@@ -71,6 +71,7 @@ export const clusterKind: TargetKind<KubernetesCluster> = {
     },
   ],
   fieldByErrorCode: { unknown_credential: 'credential', credential_scope: 'credential' },
+  collection: 'kube-clusters',
   describeRemoval: ({ credential }) => {
     const note = credential ? ` The credential ${credential} is not deleted. After the cluster is removed, runbooks can use that credential directly.` : ''
     return `New runs can no longer use this cluster.${note}`

@@ -14,6 +14,7 @@ import { confirm } from '../shell/confirm'
 import { More } from '../shell/ListPage'
 import { PageProblem } from '../shell/PageProblem'
 import { toast } from '../shell/toasts'
+import { Dependents } from '../targets/Dependents'
 import { TargetLink } from '../targets/TargetLink'
 import { UserText } from '../workspace/UserText'
 import { CredentialForm } from './CredentialForm'
@@ -48,7 +49,7 @@ function Details({ group }: { group: CredentialGroup }) {
       <Panel title="Values">
         <ul className="item-list">
           {environments.map((environment) => (
-            <Value key={environment} group={group} environment={environment} uses={uses.data ?? []} />
+            <Value key={environment} group={group} environment={environment} />
           ))}
         </ul>
       </Panel>
@@ -75,17 +76,20 @@ function UseLink({ use: { kind, name } }: { use: CredentialReference }) {
   return <TargetLink kind={kind} name={name} />
 }
 
-function Value({ group, environment, uses }: { group: CredentialGroup; environment: string; uses: readonly CredentialReference[] }) {
+function Value({ group, environment }: { group: CredentialGroup; environment: string }) {
   const me = useMe()
   const queries = useQueryClient()
   const navigate = useNavigate()
   const [isEditing, setEditing] = useState(false)
   const row = group.rows.find(({ scope }) => scope === environment)
-  const users = uses.slice(0, 5).map((use) => `${use.kind} ${use.name}`).join(', ') + (uses.length > 5 ? ' and others' : '')
   const confirmRemoval = ({ version }: Credential) =>
     confirm({
       title: `Remove ${group.id} from ${environment}?`,
-      effect: `You cannot undo this. Runs in ${environment} that need this credential will fail.${users && ` The credential is used by ${users}.`}`,
+      effect: (
+        <Dependents collection="credentials" id={group.id} scope={environment}>
+          You cannot undo this. Runs in {environment} that need this credential will fail.
+        </Dependents>
+      ),
       verb: 'Remove',
       danger: true,
       needsReason: false,

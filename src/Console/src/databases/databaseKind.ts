@@ -26,6 +26,7 @@ export const databaseKind: TargetKind<InventoryDatabase> = {
     { title: 'Advanced', isCollapsible: true, inputs: { certificate_authority: { label: 'CA certificate (optional)', lines: 3 } } },
   ],
   fieldByErrorCode: {},
+  collection: 'databases',
   describeRemoval: () => 'New runs can no longer use this database. Its data and its credentials are not deleted.',
   list: async (limit, signal) => (await get('/api/v1/databases', { params: { query: { limit } }, signal })).items,
   load: (id, signal) => get(path, { params: { path: { id } }, signal }),

@@ -216,6 +216,7 @@ function table(query: Query): Answer {
 function read(parts: string[], query: Query): Answer {
   const [kind, id, ...rest] = parts as [string, ...string[]]
   if (id === undefined) return lists[kind]?.(query) ?? missing
+  if (rest[0] === 'removal') return missing
   if (kind === 'executions') return ofSession(id, rest, query)
   if (kind === 'runbooks') return rest[0] === 'statistics' ? { json: statisticsOf(id) } : one(runbookText(id, query.has('version') ? Number(query.get('version')) : undefined))
   if (kind === 'policy' && id === 'proposals') return page([], query)

@@ -74,6 +74,7 @@ export const hostKind: TargetKind<Host> = {
     },
   ],
   fieldByErrorCode: { jump_host_invalid: 'jump_host', unknown_credential: 'key_credential', credential_scope: 'key_credential' },
+  collection: 'hosts',
   describeRemoval: () => 'New runs can no longer select this host. Nothing changes on the machine itself.',
   list: async (limit, signal) => (await get('/api/v1/hosts', { params: { query: { limit } }, signal })).items,
   load: (id, signal) => get(path, { params: { path: { id } }, signal }),

@@ -8,6 +8,7 @@ import { Ago } from '../design/Time'
 import { PersonName } from '../people/names'
 import { confirm } from '../shell/confirm'
 import { ThingPage } from '../shell/ThingPage'
+import { Dependents } from './Dependents'
 import { formatLabels, listDetails } from './fields'
 import type { Target, TargetKind } from './kind'
 import { TargetForm } from './TargetForm'
@@ -38,8 +39,10 @@ export function TargetPage<T extends Target>({ kind, name, marks, actions, admin
     await navigate({ to: kind.listPath })
     queries.removeQueries({ queryKey: [kind.itemKey, name] })
   }
-  const confirmRemoval = (target: T) =>
-    confirm({ title: `Remove ${name}?`, effect: kind.describeRemoval(target), verb: 'Remove', danger: true, needsReason: false, run: remove })
+  const confirmRemoval = (target: T) => {
+    const effect = <Dependents collection={kind.collection} id={name}>{kind.describeRemoval(target)}</Dependents>
+    confirm({ title: `Remove ${name}?`, effect, verb: 'Remove', danger: true, needsReason: false, run: remove })
+  }
   return (
     <ThingPage
       name={name}

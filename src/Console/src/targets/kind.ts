@@ -106,6 +106,8 @@ export interface TargetKind<T extends Target> extends TargetUsage {
   sections: readonly { title: string; isCollapsible?: boolean; inputs: Record<string, FieldInput> }[]
   /** The fields that refusals are about when they name none. */
   fieldByErrorCode: Record<string, string>
+  /** The kind's path in the API. */
+  collection: 'hosts' | 'kube-clusters' | 'databases' | 'clouds'
   describeRemoval(target: T): string
   list: (limit: number, signal?: AbortSignal) => Promise<T[]>
   load: (name: string, signal: AbortSignal) => Promise<T>

@@ -31,6 +31,9 @@ public sealed record RunbookSummary(
 
     /// <summary>The runbooks whose steps this one contains.</summary>
     [Id(132), JsonIgnore] public ImmutableArray<string>? UsedRunbookIds { get; init; }
+
+    /// <summary>The <see cref="Access.AccessTarget.Key"/> of each target that a step or an input's default names.</summary>
+    [Id(133), JsonIgnore] public ImmutableArray<string>? TargetKeys { get; init; }
 }
 
 /// <summary>A stored runbook version, with its original text and its canonical JSON.</summary>

@@ -52,4 +52,11 @@ public interface ISessionSnapshot
 
     /// <summary>Lists a step's results by host. The page is empty if the step does not exist.</summary>
     StepHostPage ListStepHosts(int stepNumber, RunPageQuery query);
+
+    RemainingWork BuildRemainingWork();
 }
+
+/// <summary>The unfinished part of a run.</summary>
+/// <param name="Steps">The steps that have not started.</param>
+/// <param name="IsWithdrawable">Whether the run is waiting for a worker, an approval or its start time, and has not started a change.</param>
+public sealed record RemainingWork(SessionPlan Plan, ImmutableArray<PlannedStep> Steps, bool IsWithdrawable);

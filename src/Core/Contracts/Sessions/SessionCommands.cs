@@ -158,7 +158,7 @@ public sealed record CancelSession(string Reason, bool Backout = false) : Sessio
     /// <summary>Whether to refuse the cancellation once a step that can make changes has started.</summary>
     [Id(3)] public bool OnlyBeforeChanges { get; init; }
 
-    /// <summary>Whether the requester was removed. A run that has begun to make changes then ignores the command.</summary>
+    /// <summary>Whether the requester, a target or a credential was removed. A run that has started a change then ignores the command.</summary>
     [Id(4)] public bool IsWithdrawal { get; init; }
 }
 

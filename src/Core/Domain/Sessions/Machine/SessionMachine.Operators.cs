@@ -13,11 +13,7 @@ internal static partial class SessionMachine
     /// </summary>
     private static SessionDecision HandleCancel(SessionTurn turn, CancelSession cancel)
     {
-        if (
-            cancel.OnlyWhileWaiting
-            && turn.Session.Run is not { IsInspection: true }
-            && turn.Session.State is not (SessionState.Queued or SessionState.AssigningWorker or SessionState.WaitingForApproval)
-        )
+        if (cancel.OnlyWhileWaiting && !WithdrawalRules.IsWaiting(turn.Session))
             return SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, "the run is not waiting for a worker or an approval");
         if (FollowRules.IsFollowRunning(turn.Session))
             return CancelFollow(turn, cancel);

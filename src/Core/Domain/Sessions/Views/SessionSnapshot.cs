@@ -37,6 +37,11 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
         return view with { Summary = BuildSummary(isComplete) };
     }
 
+    public RemainingWork BuildRemainingWork() => new(
+        session.Plan,
+        [.. session.Plan.Steps.Where(step => !session.Ended && step.Omitted is null && session.Steps[step.Number - 1].IsAhead)],
+        WithdrawalRules.IsWaiting(session) && WithdrawalRules.CanWithdraw(session));
+
     public StepPage ListSteps(RunPageQuery query)
     {
         var (steps, nextCursor, total) = SelectPage(session.Steps, query, step => IsStepMatch(step, query));
