@@ -22,6 +22,6 @@ steps:
     when: int(steps.find.count) > 0
     connector: host
     command: |
-      systemctl status --no-pager --lines 0 {{steps.find.unit}}
+      systemctl status --no-pager --lines 0 {{steps.find.unit}} || true
       journalctl --no-pager -o short-iso -n 40 -u {{steps.find.unit}}
     idempotent: true

@@ -27,7 +27,7 @@ steps:
   - name: Show recent logs
     connector: host
     command: |
-      lines=$(journalctl --quiet -n 20 --no-pager -o short-iso 2>/dev/null)
+      lines=$(journalctl --quiet -n 20 --no-pager -o short-iso 2>/dev/null) || lines=
       if [ -n "$lines" ]; then
         echo "$lines"
       else

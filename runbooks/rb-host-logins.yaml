@@ -15,7 +15,7 @@ rollout: {at_once: 20, stop_after: 100}
 steps:
   - name: Read the system log
     command: |
-      newest=$(journalctl --system --quiet --no-pager --output=short-iso --utc --lines=1 2>/dev/null)
+      newest=$(journalctl --system --quiet --no-pager --output=short-iso --utc --lines=1 2>/dev/null) || newest=
       if [ -n "$newest" ]; then
         # The first and the last line say how far the log reaches.
         journalctl --system --quiet --no-pager --output=short-iso --utc 2>/dev/null | head -n 1
@@ -28,7 +28,7 @@ steps:
       for log in /var/log/auth.log* /var/log/secure*; do
         if [ -r "$log" ]; then
           read=yes
-          zgrep -a -h -E 'sshd|dropbear|sudo|login|session (opened|closed)|CRON|crond' "$log"
+          zgrep -a -h -E 'sshd|dropbear|sudo|login|session (opened|closed)|CRON|crond' "$log" || [ $? -eq 1 ]
         elif [ -e "$log" ]; then
           echo "unreadable log file: $log"
         fi

@@ -25,7 +25,7 @@ prechecks:
   - name: Start a runaway query
     auto_approve_threshold: 0 # The step affects only sample data, so it needs no approval outside prod.
     command: |
-      set -u
+      set +e
       openssl rand -hex 8 > mark
       PGAPPNAME="runaway $(cat mark)" timeout 2 psql -X -h {{inputs.socket_dir}} -U {{inputs.user}} -d {{inputs.database}} -c "SELECT pg_sleep(600)"
       test $? -eq 124 && echo "the client was killed, its query was not"

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Importers.Tests;
 
@@ -31,7 +32,11 @@ internal sealed partial record LoadedImport(Runbook Runbook, string Text, IReadO
     }
 
     /// <summary>Returns a step's script, or its arguments joined with spaces.</summary>
-    internal string GetCommandText(int step = 0) => string.Join(' ', Runbook.Steps[step].Command.Argv).TrimEnd('\n');
+    internal string GetCommandText(int step = 0)
+    {
+        var text = ScriptInputFormatter.RemoveHeader(string.Join(' ', Runbook.Steps[step].Command.Argv)).TrimEnd('\n');
+        return text.StartsWith("#!/bin/sh\n", StringComparison.Ordinal) ? text["#!/bin/sh\n".Length..] : text;
+    }
 
     /// <summary>The names of the placeholder steps that must be written manually.</summary>
     internal IEnumerable<string> ToDoSteps => Runbook.Steps.Where(s => s.Name.StartsWith("TO DO: ", StringComparison.Ordinal)).Select(s => s.Name[7..]);

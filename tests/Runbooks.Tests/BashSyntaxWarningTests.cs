@@ -5,10 +5,11 @@ namespace Cavra.Actors.Runbooks.Tests;
 public sealed class BashSyntaxWarningTests
 {
     [Theory]
-    [InlineData("{command: 'ls /a &>/dev/null && rm /b'}", "steps[0].command")]
-    [InlineData("{command: [df], rollback: {command: 'cp /b{.bak,}'}}", "steps[0].rollback.command")]
-    [InlineData("{command: [df], preview: {command: 'diff <(ls) /b'}}", "steps[0].preview.command")]
-    [InlineData("{hosts: role=web, steps: [{command: '[[ -f /a ]]'}]}", "steps[0].steps[0].command")]
+    [InlineData("{command: \"#!/bin/sh\\nls /a &>/dev/null && rm /b\"}", "steps[0].command")]
+    [InlineData("{command: 'ls /a &>/dev/null && rm /b'}", "")]
+    [InlineData("{command: [df], rollback: {command: \"#!/bin/sh\\ncp /b{.bak,}\"}}", "steps[0].rollback.command")]
+    [InlineData("{command: [df], preview: {command: \"#!/bin/sh\\ndiff <(ls) /b\"}}", "steps[0].preview.command")]
+    [InlineData("{hosts: role=web, steps: [{command: \"#!/bin/sh\\n[[ -f /a ]]\"}]}", "steps[0].steps[0].command")]
     [InlineData("{command: \"#!/bin/bash\\nls &>/dev/null\"}", "")]
     [InlineData("{command: 'echo \"&>\" | cat'}", "")]
     [InlineData("{database: shop, sql: 'select a &> b from t'}", "")]
@@ -16,9 +17,9 @@ public sealed class BashSyntaxWarningTests
         string.Concat(RunbookLoader.FindBashSyntax($"steps: [{step}]", RunbookFormat.Yaml).Select(warning => warning.Path)).ShouldBe(path);
 
     [Fact]
-    public void FindBashSyntax_Markdown_PointsAtTheShBlockAndKeepsItValid()
+    public void FindBashSyntax_Markdown_PointsAtTheShScriptAndKeepsItValid()
     {
-        const string Page = "---\nrunbook: {id: rb-a}\n---\n# A\n\n```sh\nls &>/dev/null\n```\n\n```bash\ndf &>/dev/null\n```\n";
+        const string Page = "---\nrunbook: {id: rb-a}\n---\n# A\n\n```sh\n#!/bin/sh\nls &>/dev/null\n```\n\n```sh\ndf &>/dev/null\n```\n";
 
         RunbookLoader.FindBashSyntax(Page, RunbookFormat.Markdown).ShouldHaveSingleItem().Line.ShouldBe(7);
         RunbookLoader.Load(Page, RunbookFormat.Markdown).Problems.ShouldBeEmpty();

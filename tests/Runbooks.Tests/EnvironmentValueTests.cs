@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
@@ -42,7 +43,7 @@ public sealed class EnvironmentValueTests
         var staging = CompilePlan(RunbookSamples.LoadValid(Yaml), EnvironmentProfile.StagingStandard);
         staging.Steps[0].Command.Argv.ShouldBe(["GET", "https://api.staging.example/health"]);
         staging.Steps[1].Omitted.ShouldBeNull();
-        staging.Steps[1].Command.Argv[0].ShouldStartWith("cavra_input_values_days='7'\n");
+        staging.Steps[1].Command.Argv[0].ShouldStartWith(AdHocScript.Header + "cavra_input_values_days='7'\n");
         staging.Steps[2].Command.Argv.ShouldBe(["cat", "c"]);
     }
 

@@ -40,10 +40,11 @@ public class LoopValidationTests
     }
 
     [Theory]
-    [InlineData(@"/srv/export {{item}}\n/srv/import", true)]
-    [InlineData(@"set -eu\n/srv/export {{item}}\n/srv/import", false)]
-    [InlineData(@"/srv/export {{item}} &&\n/srv/import", false)]
-    [InlineData(@"# Export\n/srv/export \\\n{{item}}", false)]
+    [InlineData(@"#!/bin/sh\n/srv/export {{item}}\n/srv/import", true)]
+    [InlineData(@"/srv/export {{item}}\n/srv/import", false)]
+    [InlineData(@"#!/bin/sh\nset -eu\n/srv/export {{item}}\n/srv/import", false)]
+    [InlineData(@"#!/bin/sh\n/srv/export {{item}} &&\n/srv/import", false)]
+    [InlineData(@"#!/bin/sh\n# Export\n/srv/export \\\n{{item}}", false)]
     public void LoopedScript_ThatCanHideAFailure_GetsAWarning(string script, bool warns)
     {
         var text = $"steps: [{{command: \"{script}\"}}, {{for_each: [a], steps: [{{command: \"{script}\"}}]}}]";

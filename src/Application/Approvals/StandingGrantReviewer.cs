@@ -78,6 +78,26 @@ public sealed class StandingGrantReviewer(
         return usable;
     }
 
+    /// <summary>Returns the digest of the runbook that each standing approval binds, by grant ID, without reviewing them.</summary>
+    /// <param name="runbookId">Null for all runbooks.</param>
+    public async Task<ImmutableArray<NamedValue>> ListDigestsAsync(TenantId tenant, string? runbookId, CancellationToken cancellationToken)
+    {
+        var filter = new GrantFilter { RunbookId = runbookId, OpenAt = time.GetUtcNow() };
+        List<Grant> grants = [];
+        string? cursor = null;
+        do
+        {
+            var page = await store.ListAsync(tenant, filter, MaxGrants, cursor, cancellationToken);
+            grants.AddRange(page.Items.Where(grant => grant is { Scope.Runs: not null, Stop: null or { CanResume: true } }));
+            cursor = page.NextCursor;
+        }
+        while (cursor is not null);
+        return ListDigests(grants);
+    }
+
+    public static ImmutableArray<NamedValue> ListDigests(IEnumerable<Grant> grants) =>
+        [.. grants.Select(grant => new NamedValue(grant.GrantId, grant.Scope.Runs!.Bounds?.DefinitionDigest ?? grant.Scope.Runs.RunbookDigest))];
+
     internal string? FindEndedTeam(TenantId tenant, Grant grant) =>
         grant.Votes.Any(vote => vote.Basis == VoteBasis.TeamOfTwo) && !deciders.IsTeamOfTwo(tenant)
             ? "Its requester confirmed it in a team of two, which has ended."

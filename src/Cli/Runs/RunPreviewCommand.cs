@@ -64,7 +64,7 @@ internal static class RunPreviewCommand
     {
         printer.PrintLine("");
         printer.PrintLine($"step {step.StepNumber}: {Sessions.StepLabeler.FormatName(step.Name)} ({step.Phase})");
-        if (step.Command.ToCommandText() is { Length: > 0 } command) printer.PrintIndented(command);
+        if (step.Command.ToWrittenText() is { Length: > 0 } command) printer.PrintIndented(command);
         printer.PrintWrapped($"{step.Reason} [{string.Join(", ", GetRuleIds(step))}]", "    policy   ");
         if (step.Gate.Exists) printer.PrintWrapped(FormatApprovalGate(step), "    approval ");
         StepDetailsPrinter.PrintStepDetails(printer, step);

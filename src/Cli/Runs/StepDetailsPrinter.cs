@@ -28,7 +28,7 @@ internal static class StepDetailsPrinter
         if (step.Irreversible)
             PrintField(printer, "rollback", DescribeMissingRollback(effect));
         else if (effect.Reversal != Sessions.Reversal.None && step.Rollback.Exists)
-            PrintField(printer, "rollback", step.Rollback.Command.ToCommandText() + FormatRollbackUser(step));
+            PrintField(printer, "rollback", step.Rollback.Command.ToWrittenText() + FormatRollbackUser(step));
         foreach (var (name, text) in ListDetails(step).Where(detail => shared?.Contains(detail) != true))
             PrintField(printer, name, text);
     }

@@ -42,6 +42,9 @@ internal static class ApiTextFormatter
             ? ShellQuoting.FormatCommand(command.Items.Select(argument => SqlParameterTypes.HideMarkers(argument.Text)))
             : command.Text.ToCommandText();
 
+    /// <summary>Like <see cref="ToCommandText(ApiValue)"/>, but without the lines that choose the default shell.</summary>
+    internal static string ToWrittenText(this ApiValue command) => ScriptInputFormatter.RemoveHeader(command.ToCommandText());
+
     /// <summary>Shows a command as it was typed, or an edit as its diff. In a command, a tab can differ in meaning from spaces.</summary>
     internal static string ToCommandBlock(this string text)
     {

@@ -55,7 +55,7 @@ internal sealed class OmittedInputChecker(UpgradePlanner planner, Runbook runboo
         }
     }
 
-    private static RunbookDocument ToDocument(RunbookVersion stored) =>
+    internal static RunbookDocument ToDocument(RunbookVersion stored) =>
         new(stored.RunbookId, (int)stored.Version, stored.Digest, stored.Source, stored.ContentType, "", default, "");
 
     private IEnumerable<(string Name, string Problem)> Find(string profile, ImmutableSortedDictionary<string, string> given)

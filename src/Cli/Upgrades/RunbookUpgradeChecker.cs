@@ -6,6 +6,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Shells;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using PreviewRequest = Cavra.Actors.Client.Models.PreviewRequest;
@@ -47,11 +48,19 @@ internal sealed class RunbookUpgradeChecker(
         return
         [
             .. omitted.Check(schedules[id], isUpgraded),
+            .. CheckShells(runbook, stored),
             .. isUpgraded ? FolderScriptChecker.ToFindings(stored.ScriptWarnings) : await scripts.CheckAsync(runbook, sameRun, cancellationToken),
             .. await new InheritedRequirementFinder(client, planner.Policy).FindAsync(runbook, (int)stored.Version, cancellationToken),
             .. found.GroupBy(f => f.Finding, f => f.Profile).Select(g => g.Key with { Detail = $"[{string.Join(", ", g)}] {g.Key.Detail}" }),
             .. isUpgraded ? CompareWithLastRun(runbook, stored, lastRun) : schedules[id].SelectMany(schedule => CheckSchedule(runbook, schedule)),
         ];
+    }
+
+    private static IEnumerable<UpgradeFinding> CheckShells(Runbook runbook, RunbookVersion stored)
+    {
+        if (ShellComparison.ForNextVersion(OmittedInputChecker.ToDocument(stored), runbook) is not { HasChanges: true } shells) return [];
+        return [new("default_shell", "This version runs as before, but its next edit changes the shell and ends its standing approvals. "
+            + $"{shells.Summary}. To keep both, {shells.Fix}, after the upgrade.")];
     }
 
     private async Task<List<UpgradeFinding>> CheckProfileAsync(

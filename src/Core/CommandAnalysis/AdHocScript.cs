@@ -3,7 +3,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>The script of an ad hoc command on hosts. It runs in bash, or in <c>sh</c> if the host has no bash and the script needs none.</summary>
+/// <summary>A script with the <see cref="DefaultShell"/>. It runs in bash, or in <c>sh</c> if there is no bash and the script needs none.</summary>
 internal static class AdHocScript
 {
     /// <summary>Identifies such a script.</summary>
@@ -14,8 +14,10 @@ internal static class AdHocScript
     public static bool HasHeader(StepCommand command) => command.Shell && HasHeader(command.Argv[0]);
 
     /// <summary>Returns whether the script has the form of a line of <c>cavra shell</c>. Anyone can write one.</summary>
-    public static bool IsPromptLine(StepCommand command) =>
-        HasHeader(command) && command.Argv[0].Contains(ScriptInputFormatter.PromptMarker, StringComparison.Ordinal);
+    public static bool IsPromptLine(StepCommand command) => command.Shell && IsPromptLine(command.Argv[0]);
+
+    public static bool IsPromptLine(string script) =>
+        HasHeader(script) && script.Contains(ScriptInputFormatter.PromptMarker, StringComparison.Ordinal);
 
     /// <summary>
     /// Returns the script as policy reads it, with shorthands such as <c>f{,.bak}</c> and <c>|&amp;</c> written out. Other scripts stay

@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis.Pipelines;
 using Cavra.Actors.CommandAnalysis.Values;
 
 namespace Cavra.Actors.CommandAnalysis;
@@ -25,6 +26,9 @@ internal sealed class ShellScriptParseState
 
     /// <summary>The long forms of the outermost script's shorthands. Null if they are not collected.</summary>
     public List<(int Start, int End, string Text)>? LongForms { get; init; }
+
+    /// <summary>Null if the positions of pipelines are not collected.</summary>
+    public PipelineRecorder? Pipelines { get; init; }
 
     public List<ScriptCommand> Commands { get; } = [];
 

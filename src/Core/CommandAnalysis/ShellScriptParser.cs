@@ -1,3 +1,5 @@
+using Cavra.Actors.CommandAnalysis.Pipelines;
+
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
@@ -55,6 +57,14 @@ internal static class ShellScriptParser
         }
 
         return expanded.Length > MaxExpandedLength ? script : expanded + script[copied..];
+    }
+
+    /// <summary>Returns a bash script's pipelines, including those of one command, and its functions. Returns null if it cannot be read.</summary>
+    public static (List<ScriptPipeline> Pipelines, IReadOnlySet<string> Functions)? ParsePipelines(string script)
+    {
+        var recorder = new PipelineRecorder();
+        var state = new ShellScriptParseState { IsBash = true, Pipelines = recorder };
+        return ReadScriptOrGetError(script, state) is null && !recorder.IsUnbalanced ? (recorder.Pipelines, state.Functions) : null;
     }
 
     /// <summary>

@@ -1,3 +1,5 @@
+using Cavra.Actors.CommandAnalysis.Pipelines;
+
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>Parses bash extensions: <c>[[ ]]</c>, <c>(( ))</c>, arrays and <c>$'...'</c>.</summary>
@@ -31,7 +33,7 @@ internal sealed partial class ShellScriptReader
         _state.BashSyntax ??= $"{_text[_position]}(...)";
         var start = _position;
         _position += 2;
-        ReadCommands(CommandListTerminator.Parenthesis);
+        ReadCommands(CommandListTerminator.Parenthesis, _text[start] == '<' ? PipelineScope.Substitution : PipelineScope.OutputSubstitution);
         _state.Substitutions.Add((_offset + start, _text[start.._position]));
         return true;
     }

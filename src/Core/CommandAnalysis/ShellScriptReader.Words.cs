@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cavra.Actors.CommandAnalysis.Pipelines;
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.CommandAnalysis.Values;
 
@@ -219,7 +220,7 @@ internal sealed partial class ShellScriptReader
         _position += 2;
         var logStart = _state.DependencyLog.Length;
         var firstCommand = _state.Commands.Count;
-        ReadCommands(CommandListTerminator.Parenthesis);
+        ReadCommands(CommandListTerminator.Parenthesis, PipelineScope.Substitution);
         _state.Substitutions.Add((_offset + start, _text[start.._position]));
         word.AddExpansion(CreateSubstitution(firstCommand, quoted), !quoted, _state.GetDependenciesSince(logStart));
     }
@@ -300,6 +301,9 @@ internal sealed partial class ShellScriptReader
         var logStart = _state.DependencyLog.Length;
         var firstCommand = _state.Commands.Count;
         new ShellScriptReader(inner.ToString(), _state, offset: _offset + start).ReadToEnd();
+        // Removed backslashes shift the positions.
+        if (inner.Length != _position - 1 - start)
+            _state.Pipelines?.Pipelines.RemoveAll(pipeline => pipeline.Start >= _offset + start && pipeline.Start < _offset + _position);
         _state.Substitutions.Add((_offset + start - 1, _text[(start - 1).._position]));
         word.AddExpansion(CreateSubstitution(firstCommand, quoted), !quoted, _state.GetDependenciesSince(logStart));
     }

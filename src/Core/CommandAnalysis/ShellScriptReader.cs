@@ -1,3 +1,5 @@
+using Cavra.Actors.CommandAnalysis.Pipelines;
+
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
@@ -33,16 +35,18 @@ internal sealed partial class ShellScriptReader
         CaseItem,
     }
 
-    public void ReadToEnd() => ReadCommands(CommandListTerminator.Text);
+    public void ReadToEnd() => ReadCommands(CommandListTerminator.Text, _isOutermost ? PipelineScope.Block : PipelineScope.Substitution);
 
-    private void ReadCommands(CommandListTerminator end)
+    private void ReadCommands(CommandListTerminator end, PipelineScope scope)
     {
         if (++_state.Depth > ShellScriptParseState.MaxDepth)
             throw new ShellScriptSyntaxException("it is nested too deeply");
         _state.Tracker.OpenBlock(")");
         _state.Flow.OpenBlock(")", isSubshell: end == CommandListTerminator.Parenthesis);
         var outerVariables = _state.ReservedVariables.Count == 0 ? [] : _state.ReservedVariables.Keys.ToArray();
+        _state.Pipelines?.OpenList(scope);
         ReadCommandList(end);
+        _state.Pipelines?.CloseList();
         // The assignments of a subshell end with it, so each item of a loop can bind the same names.
         if (end == CommandListTerminator.Parenthesis && _state.ReservedVariables.Count > outerVariables.Length)
             _state.ReservedVariables.Keys.Except(outerVariables).ToList().ForEach(name => _state.ReservedVariables.Remove(name));
@@ -68,10 +72,15 @@ internal sealed partial class ShellScriptReader
 
             if (c is '\n' or ';' or '&' or '|' && !IsAtRedirect())
             {
+                var start = _position;
                 if (ReadSeparator(command, end))
                     return;
+                _state.Pipelines?.RecordSeparator(_text.AsSpan(start));
+                continue;
             }
-            else if (c == '(')
+
+            _state.Pipelines?.BeginToken(_offset + _position);
+            if (c == '(')
             {
                 ReadParenthesis(command);
             }
@@ -85,6 +94,8 @@ internal sealed partial class ShellScriptReader
             {
                 return;
             }
+
+            _state.Pipelines?.EndToken(_offset + _position);
         }
 
         CompleteCommand(command);
@@ -176,7 +187,7 @@ internal sealed partial class ShellScriptReader
 
         if (command.Words.Count > 0)
             throw new ShellScriptSyntaxException("an opening parenthesis appears where a command cannot start");
-        ReadCommands(CommandListTerminator.Parenthesis);
+        ReadCommands(CommandListTerminator.Parenthesis, PipelineScope.Subshell);
     }
 
     /// <summary>Reads one word of a command. Returns true if it is the <c>esac</c> that ends the enclosing case item.</summary>
@@ -248,6 +259,7 @@ internal sealed partial class ShellScriptReader
                 break;
         }
 
+        _state.Pipelines?.RecordKeyword(word);
         return false;
     }
 
@@ -288,7 +300,7 @@ internal sealed partial class ShellScriptReader
             }
 
             ReadCasePattern();
-            ReadCommands(CommandListTerminator.CaseItem);
+            ReadCommands(CommandListTerminator.CaseItem, PipelineScope.Block);
         }
     }
 
@@ -344,6 +356,7 @@ internal sealed partial class ShellScriptReader
             _state.Flow.RecordLoopHeader(command.Words);
         if (!command.IsEmpty)
         {
+            _state.Pipelines?.RecordCommand(command);
             command.Input ??= _pipedInput;
             _pipedInput = null;
             AddCommand(command.Build() with { Site = _state.Flow.RecordCommand(command) });

@@ -14,7 +14,6 @@ internal static class StepScriptConverter
     {
         var text = script.ReplaceLineEndings("\n").TrimEnd();
         if (text.Length == 0) return new UnknownReference("an empty command", "add the command manually");
-        // Runbook scripts always run in `/bin/sh` regardless of the shebang, so any other interpreter must be invoked explicitly.
         if (ShebangInterpreter.FromScript(text) is { } interpreter && !IsPlainSh(interpreter))
         {
             return GetInlineCodeOption(interpreter) is { } option
@@ -39,7 +38,8 @@ internal static class StepScriptConverter
             return null;
         }
 
-        (step.Script, step.Credentials) = (rewritten.Text, rewritten.Secrets);
+        var shebang = ShebangInterpreter.FromScript(rewritten.Text) is null && DependsOnShellRegex.IsMatch(rewritten.Text) ? "#!/bin/sh\n" : "";
+        (step.Script, step.Credentials) = (shebang + rewritten.Text, rewritten.Secrets);
         return null;
     }
 
@@ -56,6 +56,9 @@ internal static class StepScriptConverter
         step.Credentials = rewritten.Secrets;
         return null;
     }
+
+    /// <summary>Matches what the default shell could run differently from the other tool: a list, a pipe, a variable or a backslash.</summary>
+    private static BoundedRegex DependsOnShellRegex => field ??= new(@";|(?<!&&)\n|(?<!\|)\|(?!\|)|\$(?!\{SECRET_)|\\");
 
     private static bool IsPlainSh(ShebangInterpreter interpreter) => interpreter.Program is "sh" or "dash" && interpreter.Argv.Length == 1;
 

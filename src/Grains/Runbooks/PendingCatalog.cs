@@ -12,6 +12,9 @@ internal sealed class PendingCatalog(
     /// <summary>New versions, in the order in which they were added.</summary>
     public List<RunbookDocument> NewVersions { get; } = [];
 
+    /// <summary>The warnings about unedited scripts that get the default shell.</summary>
+    public List<string> ShellWarnings { get; } = [];
+
     /// <summary>The latest version of each runbook, by ID.</summary>
     public ImmutableSortedDictionary<string, CatalogEntry> Newest { get; private set; } = newest;
 

@@ -52,7 +52,8 @@ internal sealed partial class RunbookCatalogGrain
             case AppendOutcome.Committed:
                 (_latest, _retired, _outdated) = (pending.Newest, pending.Retired, pending.Outdated);
                 var storedIds = pending.NewVersions.Select(d => d.RunbookId);
-                return new([], null) { Stored = [.. storedIds], Retired = removedIds, RestoredCount = restoredIds.Length };
+                var taken = new TakenRunbooks([], null) { Stored = [.. storedIds], Retired = removedIds, RestoredCount = restoredIds.Length };
+                return taken with { ShellWarnings = [.. pending.ShellWarnings] };
             case AppendOutcome.Conflict:
                 DeactivateOnIdle();
                 return new([], Refusal.Create(ApiError.VersionConflict, "Someone else saved one of the runbooks at the same time."));
@@ -86,11 +87,16 @@ internal sealed partial class RunbookCatalogGrain
         var current = FindLatestDocument(runbook.RunbookId);
         if (current?.Origin is { } other && other.Source != command.Source && RefuseIfSynced(current) is not null)
             return [CreateFileProblem($"{runbook.RunbookId} is already synced from {other.Path} in repository {other.Source}.")];
+        var edit = new RunbookEdit(runbook, file.Text, _latest.GetValueOrDefault(runbook.RunbookId), command.GrantedDigests);
+        runbook = edit.Runbook;
         var digest = CanonicalRunbookSerializer.ComputeDigest(runbook);
-        if (commitFile.IsNamedByFile && NamingFileRules.CheckSyncedFile(command.Source, file.Path, digest, current) is { } collision)
+        var writtenDigest = edit.IsUnchanged ? current!.Digest : digest;
+        if (commitFile.IsNamedByFile && NamingFileRules.CheckSyncedFile(command.Source, file.Path, writtenDigest, current) is { } collision)
             return [CreateFileProblem(collision)];
-        var isUnchanged = current?.Digest == digest && current.Origin is { } own && own.Source == command.Source && own.Path == file.Path;
-        if (isUnchanged && HasSameOptionalInputs(runbook) && IsSignatureCurrent(current!, command)) return [];
+        var isSameFile = current?.Origin is { } own && own.Source == command.Source && own.Path == file.Path;
+        if (isSameFile && edit.IsUnchanged && IsSignatureCurrent(current!, command)) return [];
+        if (edit.FindUnintendedEnd() is { } unintended) return [CreateFileProblem(unintended)];
+        if (edit.DescribeSavedShellChange() is { } warning) pending.ShellWarnings.Add($"{file.Path}: {warning}");
         pending.AddVersion(new(
             new(
                 runbook.RunbookId, (current?.Version ?? 0) + 1, digest, file.Text, file.ContentType, CanonicalRunbookSerializer.ToJson(runbook), now,

@@ -102,21 +102,17 @@ internal sealed partial class RunbookCatalogGrain(
             return CreateRefusedReply([], Refusal.Create(ApiError.VersionConflict, current is null
                 ? "The runbook does not exist yet. Omit If-Match to create it."
                 : $"The runbook has changed: the latest version is {current.Version} (digest {current.Digest}). Reload it and try again."));
-        var digest = CanonicalRunbookSerializer.ComputeDigest(runbook);
+        var edit = new RunbookEdit(runbook, command.Text, _latest.GetValueOrDefault(command.RunbookId), command.GrantedDigests);
         var takesOver = command.ShouldReplace && command.NamingFile != current?.NamingFile;
-        if (current?.Digest == digest && !takesOver && HasSameOptionalInputs(runbook))
-            return CreateStoredReply(current, isNew: false, isUnchanged: true);
+        if (edit.IsUnchanged && !takesOver)
+            return CreateStoredReply(current!, isNew: false, isUnchanged: true);
         if ((RefuseIfSynced(current) ?? NamingFileRules.CheckUpload(command, current)) is { } conflict) return CreateRefusedReply([], conflict);
         if (await ListRestrictionsAsync(loaded) is [_, ..] restrictions) return CreateRefusedReply(restrictions, null);
-        var endedGrants = (command.GrantedDigests.IsDefault ? [] : command.GrantedDigests)
-            .Where(granted => granted.Value != digest && granted.Value != new RunbookBehavior(runbook).ComputeDigest());
-        if (GrantCoverage.RefuseEdit([.. endedGrants.Select(granted => granted.Name)]) is { } warning) return CreateRefusedReply([], warning);
-        return await StoreNewVersionAsync(command, runbook, digest, current);
+        if (command.MustKeepGrants && GrantCoverage.RefuseEdit(edit.EndedGrants) is { } warning)
+            return CreateRefusedReply([], warning with { Detail = $"{warning.Detail} {edit.DescribeShellChange()}".TrimEnd() });
+        var reply = await StoreNewVersionAsync(command, edit.Runbook, CanonicalRunbookSerializer.ComputeDigest(edit.Runbook), current);
+        return reply with { ShellWarning = edit.DescribeSavedShellChange() };
     }
-
-    /// <summary>The digest does not cover <see cref="Runbook.OptionalInputs"/>.</summary>
-    private bool HasSameOptionalInputs(Runbook runbook) =>
-        !_latest.TryGetValue(runbook.RunbookId, out var latest) || latest.Runbook.OptionalInputs.SetEquals(runbook.OptionalInputs);
 
     private async Task<PutRunbookReply> StoreNewVersionAsync(PutRunbook command, Runbook runbook, string digest, RunbookDocument? current)
     {

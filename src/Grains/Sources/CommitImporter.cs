@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Policy;
 using Cavra.Actors.Application.Registries;
@@ -28,7 +29,7 @@ public sealed record CommitImportResult(TakenRunbooks Runbooks, int HostCount = 
 /// </summary>
 public sealed class CommitImporter(
     IGrainFactory grains, FolderArchiveService folders, HostEditor hosts, PolicyDataProvider policy, PolicyProposer proposer,
-    FolderIndexLoader scripts)
+    FolderIndexLoader scripts, StandingGrantReviewer grants)
 {
     private const int MaxWarnings = 50;
 
@@ -55,6 +56,7 @@ public sealed class CommitImporter(
             SignersDigest = source.ComputeSignersDigest(),
             UnreadPaths = [.. content.UnreadPaths],
             Folder = source.Path,
+            GrantedDigests = await grants.ListDigestsAsync(source.Tenant, runbookId: null, cancellationToken),
         };
         var result = await grains.GetGrain<IRunbookCatalog>(source.Tenant.Value).ImportCommitAsync(command);
         if (result.Refusal is not null || !result.Problems.IsEmpty) return new(result);
@@ -77,12 +79,13 @@ public sealed class CommitImporter(
         return new(result, hostCount, proposal.State == ProposalState.Open ? proposal.ProposalId : null);
     }
 
-    /// <summary>Describes a commit's skipped hosts, and its scripts that policy restricts. Returns a default array if there are none.</summary>
-    public async Task<ImmutableArray<string>> ListWarningsAsync(RunbookSource source, CommitContent content, CancellationToken cancellationToken)
+    /// <summary>Describes a commit's skipped hosts and its restricted or changed scripts. Returns a default array if there are none.</summary>
+    public async Task<ImmutableArray<string>> ListWarningsAsync(
+        RunbookSource source, CommitContent content, TakenRunbooks taken, CancellationToken cancellationToken)
     {
         var paths = content.Files.Where(file => !file.Folders.IsEmpty).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
         var catalog = grains.GetGrain<IRunbookCatalog>(source.Tenant.Value);
-        var warnings = (content.Inventory?.SkipMessages ?? []).Select(message => $"{source.Inventory}: {message}").ToList();
+        var warnings = (content.Inventory?.SkipMessages ?? []).Select(message => $"{source.Inventory}: {message}").Concat(taken.ShellWarnings).ToList();
         foreach (var runbook in paths.Count == 0 ? [] : await catalog.ListRunbooksAsync())
         {
             if (runbook.Origin is not { } origin || origin.Source != source.Name || !paths.Contains(origin.Path)) continue;

@@ -137,7 +137,7 @@ internal sealed partial class SourceFollowerGrain(
             SignersDigest = source.ComputeSignersDigest(),
             Runbooks = content.Files.Length,
             LeftOut = content.SkippedFiles,
-            Warnings = await importer.ListWarningsAsync(source, content, _shutdown.Token),
+            Warnings = await importer.ListWarningsAsync(source, content, result, _shutdown.Token),
             Hosts = hostCount,
             PolicyProposal = proposal,
         };

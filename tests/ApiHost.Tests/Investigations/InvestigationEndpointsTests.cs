@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Evidence.Verification;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Tests.Investigations;
 
@@ -58,7 +59,7 @@ public sealed class InvestigationEndpointsTests(ApiFixture fixture)
         var mutating = await tenant.Operator.PostAsync(commands + "/preview", new { command = "touch '/srv/a b'" });
 
         readOnly["steps"][0].GetProperty("gate").GetProperty("automatic").GetBoolean().ShouldBeTrue(readOnly.Text);
-        readOnly["steps"][0].GetProperty("command").GetString().ShouldBe("set -eu\ndf -h /data | sort");
+        readOnly["steps"][0].GetProperty("command").GetString().ShouldBe(ScriptInputFormatter.AdHocHeader + "df -h /data | sort");
         mutating["steps"][0].GetProperty("gate").GetProperty("automatic").GetBoolean().ShouldBeFalse(mutating.Text);
         mutating["steps"][0].GetProperty("command").EnumerateArray().Select(w => w.GetString()).ShouldBe(["touch", "/srv/a b"]);
         (await tenant.Viewer.GetAsync(SessionsPath))["items"].GetArrayLength().ShouldBe(0, "a preview makes nothing");

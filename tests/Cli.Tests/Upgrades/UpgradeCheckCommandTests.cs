@@ -56,6 +56,21 @@ public sealed class UpgradeCheckCommandTests
         cli.Out.ShouldContain(cause);
     }
 
+    [Theory]
+    [InlineData("", "default_shell")]
+    [InlineData(@"#!/bin/sh\\n", "")]
+    public async Task Check_ScriptOfAnEarlierRelease_IsListedUnlessItsSourceNamesAShell(string shebang, string expected)
+    {
+        const string Script = "systemctl restart nginx; true";
+        var stored = Store($"command: '{Script}', rollback: {{command: ['true']}}")
+            .Replace(@"#!/usr/bin/env bash\nset -eu # ad hoc command\n", "", StringComparison.Ordinal)
+            .Insert(1, $$""" "content_type":"application/yaml","source":"steps: [{command: \"{{shebang}}{{Script}}\"}]", """);
+        await using var api = await StartAsync(stored, FormatPreview("1 of approver"));
+        using var cli = new CliTestHarness(api);
+
+        (await CheckAsync(cli)).ShouldBe(expected);
+    }
+
     [Fact]
     public async Task Check_OwnPolicy_IsUsedInsteadOfTheDefault()
     {

@@ -68,7 +68,7 @@ public sealed class ReadOnlySqlTests
     [Theory]
     [InlineData("psql -c 'select 1'", @"psql -q -c '\set ON_ERROR_STOP on' -c 'BEGIN READ ONLY; select 1' -c ROLLBACK")]
     [InlineData("psql -d pgbouncer -c 'show pools'", "psql -d pgbouncer -c 'show pools'")]
-    [InlineData("echo psql 'select 1'; psql \"-cselect 1\" -c '\\dt'", "set -eu\necho psql 'select 1'; psql -q '-cBEGIN READ ONLY; select 1' -c ROLLBACK -c '\\dt'")]
+    [InlineData("echo psql 'select 1'; psql \"-cselect 1\" -c '\\dt'", AdHocScript.Header + "echo psql 'select 1'; psql -q '-cBEGIN READ ONLY; select 1' -c ROLLBACK -c '\\dt'")]
     [InlineData("sh -c \"mysql -e 'select 1'\"", "sh -c 'mysql -e '\\''START TRANSACTION READ ONLY; select 1\n; ROLLBACK'\\'''")]
     [InlineData("mysql -e 'select 1;' -e 'select 2;'", "mysql -e 'START TRANSACTION READ ONLY; select 1;' -e 'select 2;\nROLLBACK'")]
     [InlineData("timeout 5 sqlite3 a.db 'select 1'", "timeout 5 sqlite3 -readonly a.db 'select 1'")]

@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Tests.Sessions;
 
@@ -210,7 +211,7 @@ public class LoopTests
 
         var view = SessionViewBuilder.BuildStepView(run.Scenario.Current, 1, run.Scenario.Current.Labels);
 
-        view.Command.Argv.ShouldBe(["test -d /srv && echo {{item}} >>/srv/log"]);
+        view.Command.Argv.ShouldBe([ScriptInputFormatter.AdHocHeader + "test -d /srv && echo {{item}} >>/srv/log"]);
         view.Fields.ShouldContain(new NamedValue("for_each", "2 items: a 'b c'"));
         view.ApprovalPolicy.ShouldBe("1 of approver");
         run.Scenario.Current.OpenApproval!.Request.TimeLimit.ShouldBe("5m per item");

@@ -111,7 +111,8 @@ public sealed class AnsibleImportTests
                 become_user: deploy
             """);
 
-        imported.Runbook.Steps.Select(s => (s.Become, s.Command.Argv[0])).ShouldBe([("root", "id"), ("deploy", "echo \"{{inputs.name}}\" | wc -c")]);
+        imported.Runbook.Steps.Select(s => (s.Become, s.Command.Argv[0]))
+            .ShouldBe([("root", "id"), ("deploy", "#!/bin/sh\necho \"{{inputs.name}}\" | wc -c\n")]);
     }
 
     [Fact]

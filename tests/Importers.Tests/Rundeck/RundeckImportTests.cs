@@ -242,6 +242,7 @@ public sealed class RundeckImportTests
                   - name: restart
                     shell: true
                     command: |
+                      #!/bin/sh
                       restart
                       sleep 1
 
@@ -285,9 +286,9 @@ public sealed class RundeckImportTests
     [Theory]
     [InlineData("name=${1:-x}; echo ${name%.gz} ${#name} $((1 + 2))")]
     [InlineData("ls | wc -l # [[ not code ]]")]
-    [InlineData("echo 'parts=(one)' && [ -f /x ] || exit 1")]
+    [InlineData("echo 'parts=(one)' && [ -f /x ] || exit 1; true")]
     [InlineData("awk '{print $1, $2}' /etc/passwd; (cd /srv && ls)")]
-    public void Import_PosixScript_IsUnchanged(string script) => ImportScriptArgv(script).ShouldBe([script]);
+    public void Import_PosixScript_KeepsRunningInSh(string script) => ImportScriptArgv(script).ShouldBe([$"#!/bin/sh\n{script}\n"]);
 
     private static System.Collections.Immutable.ImmutableArray<string> ImportScriptArgv(string script) => LoadedImport.FromSource($$"""
         <joblist><job><name>X</name><nodefilters><filter>web-1</filter></nodefilters>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Policy.Pages;
@@ -61,9 +62,10 @@ public sealed class DraftShellTests
     [InlineData("ls /a && rm /b", "touch /b", false)]
     public void GenerateMarkdown_CommandThatDependsOnBash_KeepsBash(string text, string rollback, bool isBash)
     {
-        var (_, runbook) = Generate(new DraftCommand(text, ["web-1"]) { Rollback = rollback });
+        var (page, runbook) = Generate(new DraftCommand(text, ["web-1"]) { Rollback = rollback });
 
-        runbook.Steps[^1].Command.Argv[0].ShouldBe($"{(isBash ? "#!/usr/bin/env bash\n" : "")}set -eu\n{text}");
+        page.Contains("```bash", StringComparison.Ordinal).ShouldBe(isBash);
+        runbook.Steps[^1].Command.Argv[0].ShouldBe(DefaultShell.Apply(text));
     }
 
     [Fact]

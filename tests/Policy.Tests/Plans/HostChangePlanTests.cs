@@ -43,7 +43,6 @@ public sealed partial class HostChangePlanTests
     [Theory]
     [InlineData("rm /srv/[a-z]*")]
     [InlineData("rm /srv/'*'/*.log")]
-    [InlineData("rm /srv/{a,b}")]
     [InlineData("cp /srv/a /srv/b*")]
     [InlineData("echo x > /srv/*.log")]
     [InlineData("sed -i s/a*/b/ /srv/a")]

@@ -18,14 +18,14 @@ internal static partial class AssembledScriptSamples
     public static readonly Dictionary<string, string> Parts = typeof(HostScriptLibrary).Assembly.GetManifestResourceNames()
         .Where(name => name.StartsWith("changes/", StringComparison.Ordinal))
         .Select(name => Path.GetFileNameWithoutExtension(name))
-        .ToDictionary(name => name, name => HostScriptLibrary.Load(name));
+        .ToDictionary(name => name, name => HostScriptLibrary.Load(name).Replace('\n', name == "pipeline" ? ' ' : '\n'));
 
     public static readonly string[] Uses =
     [
         "inspect", "save", "save file", "save trees", "restore", "observe", "undo", "sources", "check", "list", "limit", "open", "edit", "upload",
         "guard", "guard undo", "guarded undo", "inspection", "host test", "compose save", "compose list", "compose limit",
         "git list", "git save", "git pull", "merging undo",
-        "become", "typed sudo", "prompt", "search",
+        "become", "typed sudo", "prompt", "search", "pipeline",
     ];
 
     private static readonly PlannedHost Host = CertifiedCallSamples.Host with { Certificate = false };
@@ -95,6 +95,7 @@ internal static partial class AssembledScriptSamples
                 saved with { HostChange = new() { Items = [new("checkout", "/srv/shop")], IsExpandedOnHost = true } }, "1-0", Host, isRollback: false),
             "git pull" => saved with { Command = CreateScript("git pull && true") },
             "search" => saved with { CredentialProtection = new([], [new(new FileSearch("/srv", IsRecursive: true, [], []))]) },
+            "pipeline" => saved with { Command = CreateScript(DefaultShell.Apply("date | cat\ntrue")), ChecksPipelines = true },
             "become" => saved with { Become = "root" },
             "typed sudo" => saved with { Command = CreateScript("sudo true") },
             "prompt" => saved with

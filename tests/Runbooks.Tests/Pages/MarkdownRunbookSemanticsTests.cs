@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
@@ -106,7 +107,7 @@ public sealed class MarkdownRunbookSemanticsTests
             ```
             """);
 
-        GetCommandTexts(runbook)[1..3].ShouldBe(["set -eu\ncd /data", "./old"]);
+        GetCommandTexts(runbook)[1..3].ShouldBe([AdHocScript.Header + "cd /data", "./old"]);
         runbook.Steps[2].Terminal.ShouldNotBeNull().ShouldBe(runbook.Steps[1].Terminal);
         string.Join(' ', runbook.Steps[3].Rollback!.Command.Argv).ShouldBe("rm /tmp/a", "it undoes what was done on db-1");
     }

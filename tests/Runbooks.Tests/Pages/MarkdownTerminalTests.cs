@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Loading;
@@ -12,9 +13,9 @@ namespace Cavra.Actors.Runbooks.Tests.Pages;
 public sealed class MarkdownTerminalTests
 {
     [Theory]
-    [InlineData("sh", "set -eu\nls | wc -l")]
-    [InlineData("bash", "#!/usr/bin/env bash\nset -eu\nls | wc -l")]
-    [InlineData("shell", "#!/usr/bin/env bash\nset -eu\nls | wc -l")]
+    [InlineData("sh", AdHocScript.Header + "ls | wc -l")]
+    [InlineData("bash", AdHocScript.Header + "ls | wc -l")]
+    [InlineData("shell", AdHocScript.Header + "ls | wc -l")]
     [InlineData("zsh", "#!/usr/bin/env zsh\nset -eu\nls | wc -l")]
     public void Load_Fence_SelectsShell(string fence, string expected) =>
         LoadPage(fence, "ls | wc -l").Runbook!.Steps.ShouldHaveSingleItem().Command.Argv.ShouldBe([expected]);

@@ -1,3 +1,4 @@
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -72,10 +73,10 @@ public sealed class PageTests
             ("Values for the next step: queue", "ask", null),
             ("Look at the queue", "queue-length {{steps.values1.queue}}", null),
             ("Look at the queue (2)", "df -h /srv", null),
-            ("Find the owner", "set -eu\nOWNER=$(queue-owner {{steps.values1.queue}})", null),
+            ("Find the owner", AdHocScript.Header + "OWNER=$(queue-owner {{steps.values1.queue}})", null),
             ("Is the owner awake?", "ask", null),
             ("Yes", "ask", "steps.question4.answer == 'Yes'"),
-            ("No", "set -eu\nqueue-stop {{steps.values1.queue}} --by \"$OWNER\"", "steps.question4.answer == 'No'"),
+            ("No", AdHocScript.Header + "queue-stop {{steps.values1.queue}} --by \"$OWNER\"", "steps.question4.answer == 'No'"),
             ("Write to support", "ask", null),
             ("Close the ticket", "close-ticket", null),
         ]);
@@ -124,7 +125,7 @@ public sealed class PageTests
     {
         var runbook = LoadValidPage("---\nrunbook:\n  id: rb-a\n  inputs: [{name: pod, pattern: '[a-z-]+'}]\n---\n# A\n```sh\nkubectl logs <pod> < input\n```\n");
 
-        runbook.Steps.ShouldHaveSingleItem().Command.Argv[0].ShouldBe("set -eu\nkubectl logs {{inputs.pod}} < input");
+        runbook.Steps.ShouldHaveSingleItem().Command.Argv[0].ShouldBe(AdHocScript.Header + "kubectl logs {{inputs.pod}} < input");
     }
 
     [Fact]
@@ -134,7 +135,7 @@ public sealed class PageTests
 
         runbook.Inputs.ShouldHaveSingleItem().Name.ShouldBe("server");
         runbook.Steps[1].Hosts.ShouldBe(["{{inputs.server}}"]);
-        runbook.Steps[1].Command.Argv[0].ShouldBe("set -eu\nservice {{steps.values1.unit}} restart\necho {{inputs.server}}");
+        runbook.Steps[1].Command.Argv[0].ShouldBe(AdHocScript.Header + "service {{steps.values1.unit}} restart\necho {{inputs.server}}");
     }
 
     [Fact]

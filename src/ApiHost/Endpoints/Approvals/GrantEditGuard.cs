@@ -10,21 +10,20 @@ namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 internal static class GrantEditGuard
 {
     public static async Task<Refusal?> CheckAsync(HttpContext context, GrantHolder edited) =>
-        FindReviewer(context) is { } reviewer ? await reviewer.CheckEditAsync(edited, context.RequestAborted) : null;
+        MustKeepGrants(context) ? await GetReviewer(context).CheckEditAsync(edited, context.RequestAborted) : null;
 
     /// <summary>Returns the digest of the runbook that each of its grants binds.</summary>
     public static async Task<ImmutableArray<NamedValue>> ListDigestsAsync(HttpContext context, string runbookId)
     {
-        if (FindReviewer(context) is not { } reviewer) return default;
         var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        var grants = await reviewer.ListUsableAsync(tenant, new() { RunbookId = runbookId }, context.RequestAborted);
-        return [.. grants.Select(grant => new NamedValue(grant.GrantId, GetDigest(grant.Scope.Runs!)))];
+        var reviewer = GetReviewer(context);
+        return MustKeepGrants(context)
+            ? StandingGrantReviewer.ListDigests(await reviewer.ListUsableAsync(tenant, new() { RunbookId = runbookId }, context.RequestAborted))
+            : await reviewer.ListDigestsAsync(tenant, runbookId, context.RequestAborted);
     }
 
-    private static string GetDigest(GrantedRuns runs) => runs.Bounds?.DefinitionDigest ?? runs.RunbookDigest;
+    public static bool MustKeepGrants(HttpContext context) =>
+        context.Request.Headers.GetCommaSeparatedValues("Prefer").Contains(Grant.KeepPreference, StringComparer.OrdinalIgnoreCase);
 
-    private static StandingGrantReviewer? FindReviewer(HttpContext context) =>
-        context.Request.Headers.GetCommaSeparatedValues("Prefer").Contains(Grant.KeepPreference, StringComparer.OrdinalIgnoreCase)
-            ? context.RequestServices.GetRequiredService<StandingGrantReviewer>()
-            : null;
+    private static StandingGrantReviewer GetReviewer(HttpContext context) => context.RequestServices.GetRequiredService<StandingGrantReviewer>();
 }

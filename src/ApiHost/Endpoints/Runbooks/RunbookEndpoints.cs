@@ -191,6 +191,7 @@ internal sealed class RunbookEndpoints(
             IsCreateOnly = context.Request.Headers.IfNoneMatch == "*",
             IsTeamEdit = !AuthenticatedCaller.FromContext(context).Actor.HasRole(Roles.Admin),
             GrantedDigests = await GrantEditGuard.ListDigestsAsync(context, GetRunbookId(context)),
+            MustKeepGrants = GrantEditGuard.MustKeepGrants(context),
         };
         var secrets = await _secretScanner.FindAsync(command.Actor.Tenant, text, command.Folders, context.RequestAborted);
         var reply = secrets.IsEmpty ? await GetCatalogGrain(context).SaveRunbookAsync(command) : new(null, false, false, secrets, null);
@@ -211,6 +212,7 @@ internal sealed class RunbookEndpoints(
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
         var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
         warnings.AddRange(await scripts.ListWarningsAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, document, context.RequestAborted));
+        if (reply.ShellWarning is { } shellWarning) warnings.Add(shellWarning);
         var decisions = document.FollowsAuthor && !reply.Unchanged && RunbookLoader.LoadStored(document.CanonicalJson).Runbook is { } runbook
             ? AuthorDecisions.Describe(runbook)
             : [];

@@ -7,9 +7,9 @@ const maxValueLength = 1000
  */
 export function showInputValues(script: string): string {
   if (!script.includes(variablePrefix)) return script
-  const shebangLength = script.startsWith('#!') ? script.indexOf('\n') + 1 : 0
+  const codeStart = /^#![^\n]*\n(?:set -eu # ad hoc command\n)?/.exec(script)?.[0].length ?? 0
   const values = new Map<string, string>()
-  let body = script.slice(shebangLength)
+  let body = script.slice(codeStart)
   for (const [line, name = '', value = ''] of body.matchAll(/cavra_input_(\w+)='((?:[^'\n]|'\\'')*)'\n/gy)) {
     values.set(name, value.replaceAll(`'\\''`, "'"))
     body = body.slice(line.length)
@@ -19,7 +19,7 @@ export function showInputValues(script: string): string {
   const parts = body.split('${' + variablePrefix)
   if (parts.some((part) => part.includes(variablePrefix))) return script
   let previous = parts[0] ?? ''
-  let text = script.slice(0, shebangLength) + previous
+  let text = script.slice(0, codeStart) + previous
   for (const part of parts.slice(1)) {
     const end = part.indexOf('}')
     const value = end < 0 ? undefined : values.get(part.slice(0, end))

@@ -94,8 +94,11 @@ public sealed record PutRunbook(Actor Actor, string RunbookId, string Text, stri
     /// <summary>Whether the author lacks the admin role, and relies on an access entry.</summary>
     [Id(11)] public bool IsTeamEdit { get; init; }
 
-    /// <summary>The digests that standing approvals bind, by grant ID. A new version that does not keep them is refused.</summary>
+    /// <summary>The digests that standing approvals bind, by grant ID.</summary>
     [Id(560)] public ImmutableArray<NamedValue> GrantedDigests { get; init; }
+
+    /// <summary>Whether a new version is refused if it does not keep <see cref="GrantedDigests"/>.</summary>
+    [Id(561)] public bool MustKeepGrants { get; init; }
 
     public Refusal CreateExistsRefusal() =>
         Refusal.Create(ApiError.VersionConflict, $"The runbook {RunbookId} already exists. Choose another ID, or edit that runbook.");
@@ -122,6 +125,9 @@ public sealed record PutRunbookReply(
 {
     /// <summary>The runbooks that include steps from an earlier version, such as <c>runbook rb-deploy</c>.</summary>
     [Id(5)] public ImmutableArray<string> UsedBy { get; init; }
+
+    /// <summary>A warning about unedited scripts that get the default shell, or null.</summary>
+    [Id(6)] public string? ShellWarning { get; init; }
 }
 
 /// <summary>The result of validating an unsaved runbook.</summary>

@@ -42,6 +42,9 @@ public sealed record TakeRunbooks(string Source, string Commit, ImmutableArray<R
 
     /// <summary>The directory from which the runbooks were read; null or empty for the whole repository.</summary>
     [Id(6)] public string? Folder { get; init; }
+
+    /// <summary>The digests that the tenant's standing approvals bind, by grant ID.</summary>
+    [Id(7)] public ImmutableArray<Sessions.NamedValue> GrantedDigests { get; init; } = [];
 }
 
 /// <summary>A runbook file in a repository.</summary>
@@ -66,4 +69,7 @@ public sealed record TakenRunbooks(ImmutableArray<Sources.FileProblem> Problems,
 
     /// <summary>The number of archived runbooks that the commit restored.</summary>
     [Id(4)] public int RestoredCount { get; init; }
+
+    /// <summary>The warnings about unedited scripts that get the default shell, each with its file's path.</summary>
+    [Id(5)] public ImmutableArray<string> ShellWarnings { get; init; } = [];
 }

@@ -349,6 +349,9 @@ public sealed partial record PlannedStep
     /// <summary>Whether the author wants a person to look at a failure before any cleanup runs. Default: false.</summary>
     [Id(701), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool PausesBeforeCleanup { get; init; }
 
+    /// <summary>Whether a pipeline in the step's scripts fails when a command that feeds it fails. Default: false.</summary>
+    [Id(1460), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool ChecksPipelines { get; init; }
+
     /// <summary>Whether the step can make changes without locking its targets. Default: false.</summary>
     [Id(561), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool SkipsLocks { get; init; }
 

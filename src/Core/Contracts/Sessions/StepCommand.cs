@@ -4,7 +4,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Sessions;
 
 /// <summary>
-/// A step's command as written in the runbook: an argument vector or, with <c>shell: true</c>, a single script for <c>/bin/sh -c</c>.
+/// A step's command as written in the runbook: an argument vector or, with <c>shell: true</c>, a single script.
 /// Serialized as an array of strings or a single string, respectively.
 /// </summary>
 [GenerateSerializer, Alias("cavra.step-command"), Immutable]
@@ -14,7 +14,7 @@ public sealed record StepCommand
     /// <summary>The argument vector, starting with the program. If <see cref="Shell"/> is true, it contains only the script.</summary>
     [Id(0)] public required ImmutableArray<string> Argv { get; init; }
 
-    /// <summary>Whether the single element is a script for <c>/bin/sh -c</c>.</summary>
+    /// <summary>Whether the single element is a script. It runs in the shell that its first line names, or else in <c>/bin/sh</c>.</summary>
     [Id(1)] public bool Shell { get; init; }
 
     /// <summary>The argument vector that is actually executed, with a script wrapped in <c>/bin/sh -c</c>.</summary>

@@ -8,10 +8,10 @@ namespace Cavra.Actors.Wire;
 /// </summary>
 public static partial class ScriptInputFormatter
 {
-    /// <summary>The lines that Cavra puts before an ad hoc script on hosts.</summary>
+    /// <summary>The lines that Cavra puts before a script that names no shell.</summary>
     public const string AdHocHeader = "#!/usr/bin/env bash\nset -eu # ad hoc command\n";
 
-    /// <summary>The line that Cavra puts before an ad hoc script on a cluster or in a sandbox.</summary>
+    /// <summary>The line that stored runs have before a typed script on a cluster, and stored Markdown before a script.</summary>
     public const string SandboxHeader = "set -eu\n";
 
     /// <summary>Ends the state that Cavra puts between the header and a line of <c>cavra shell</c>.</summary>
@@ -19,6 +19,14 @@ public static partial class ScriptInputFormatter
 
     private const string VariablePrefix = "cavra_input_";
     private const int MaxValueLength = 1000;
+
+    /// <summary>Returns where generated code can be inserted: after the lines that choose the shell.</summary>
+    public static int GetCodeStart(string script)
+    {
+        if (script.StartsWith(AdHocHeader, StringComparison.Ordinal))
+            return AdHocHeader.Length;
+        return script.StartsWith("#!", StringComparison.Ordinal) ? script.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
+    }
 
     /// <summary>Also removes <see cref="SandboxHeader"/>, unless the script is from a runbook, whose author has written that line.</summary>
     public static string RemoveHeader(string script, string runbookId) =>
@@ -44,9 +52,9 @@ public static partial class ScriptInputFormatter
     public static string ShowValues(string script)
     {
         if (!script.Contains(VariablePrefix, StringComparison.Ordinal)) return script;
-        var shebangLength = script.StartsWith("#!", StringComparison.Ordinal) ? script.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
+        var codeStart = GetCodeStart(script);
         var values = new Dictionary<string, string>(StringComparer.Ordinal);
-        var bodyStart = shebangLength;
+        var bodyStart = codeStart;
         while (Assignment.Match(script, bodyStart) is { Success: true } assignment)
         {
             values[assignment.Groups["name"].Value] = assignment.Groups["value"].Value.Replace("'\\''", "'", StringComparison.Ordinal);
@@ -56,7 +64,7 @@ public static partial class ScriptInputFormatter
         if (values.Values.Any(value => value.Length > MaxValueLength)) return script;
         var parts = script[bodyStart..].Split("${" + VariablePrefix);
         if (Array.Exists(parts, part => part.Contains(VariablePrefix, StringComparison.Ordinal))) return script;
-        var text = new StringBuilder(script[..shebangLength]).Append(parts[0]);
+        var text = new StringBuilder(script[..codeStart]).Append(parts[0]);
         for (var i = 1; i < parts.Length; i++)
         {
             var end = parts[i].IndexOf('}', StringComparison.Ordinal);

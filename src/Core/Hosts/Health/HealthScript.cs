@@ -22,7 +22,8 @@ public static class HealthScript
         if (step.OnUnhealthy is null || CreateCheckCommand(step) is not { } command)
             return null;
         var terminal = step.Terminal is null ? null : step.Terminal with { Saves = [] };
-        return step with { Command = command, Terminal = terminal, OnUnhealthy = null, HostChange = null, HostValues = default, Outputs = default };
+        step = step with { Command = command, Terminal = terminal, ChecksPipelines = false };
+        return step with { OnUnhealthy = null, HostChange = null, HostValues = default, Outputs = default };
     }
 
     internal static StepCommand? CreateCheckCommand(PlannedStep step)

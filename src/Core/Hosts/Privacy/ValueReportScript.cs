@@ -76,7 +76,7 @@ public static partial class ValueReportScript
         foreach (var (edit, _) in edits.OrderByDescending(entry => entry.edit.Start).ThenBy(entry => entry.IsEnd))
             text.Remove(edit.Start, edit.Length).Insert(edit.Start, edit.Text);
         if (reported.Exists(site => site.Kind != ValueSiteKind.InnerScript))
-            text.Insert(FindCodeStart(script), FormatLibrary(script));
+            text.Insert(ScriptInputFormatter.GetCodeStart(script), FormatLibrary(script));
         return text.ToString();
     }
 
@@ -92,13 +92,6 @@ public static partial class ValueReportScript
         ],
         _ => [],
     };
-
-    private static int FindCodeStart(string script)
-    {
-        if (AdHocScript.HasHeader(script))
-            return AdHocScript.Header.Length;
-        return script.StartsWith("#!", StringComparison.Ordinal) ? script.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
-    }
 
     private static string FormatLibrary(string script)
     {

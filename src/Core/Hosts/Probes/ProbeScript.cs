@@ -3,6 +3,7 @@ using Cavra.Actors.Hosts.Checkouts;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Health;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Pipelines;
 using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Hosts.Scripts;
@@ -58,7 +59,7 @@ public static class ProbeScript
         }
 
         text = PullCheckScript.AddChecks(text, script => ValueReportScript.AddReports(step, ProgressMarkScript.AddMarks(step, script)));
-        return ReplaceCommand(step, functions.Append(PromptHooks.AddCalls(step, text)).ToString());
+        return ReplaceCommand(step, functions.Append(PromptHooks.AddCalls(step, PipelineCheckScript.AddChecks(step, text))).ToString());
     }
 
     private static string FormatLibrary(IEnumerable<ProbeCall> calls, PlannedStep step)

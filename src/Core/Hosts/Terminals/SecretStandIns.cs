@@ -18,7 +18,7 @@ public static class SecretStandIns
         if (!command.Shell || credentials.IsDefault || !credentials.Any(use => use.SealedValue is not null))
             return command;
         var script = command.Argv[0];
-        var start = script.StartsWith("#!", StringComparison.Ordinal) ? script.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
+        var start = ScriptInputFormatter.GetCodeStart(script);
         var assignments = credentials
             .Where(use => use.SealedValue is not null && script.Contains($"${{{use.Env}}}", StringComparison.Ordinal))
             .Where(use => !script.Contains(use.Env + "='", StringComparison.Ordinal))

@@ -231,5 +231,5 @@ internal sealed partial class ShellBlock
         @"\b(?<name>\w+)(\[[^\]]{0,64}\])?\s*(([-+*/%&|^]|<<|>>)?=(?!=)|\+\+|--)|(\+\+|--)(?<name>\w+)", RegexOptions.ExplicitCapture);
 
     private static BoundedRegex LeadingDirectoryRegex => field ??= new(
-        @"\A(#!.*\n)?set -eu\n(#.*\n)*cd +/[\w./-]* *(\n|\z)", RegexOptions.ExplicitCapture);
+        @"\A(#!.*\n)?set -eu( #.*)?\n(#.*\n)*cd +/[\w./-]* *(\n|\z)", RegexOptions.ExplicitCapture);
 }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Terminals;
@@ -49,15 +50,24 @@ public static partial class ShellCaptureScript
     {
         if (names.IsDefaultOrEmpty || !command.Shell)
             return command;
-        var (script, isBash, savesAll) = (command.Argv[0], ShellRestoreScript.IsBashScript(command), names.Contains(ShellVariable.Any));
+        var (script, savesAll) = (command.Argv[0], names.Contains(ShellVariable.Any));
         var listed = names.Where(name => name != ShellVariable.Umask && ShellVariableRules.CanCarry(name));
-        var listNames = $"command printf '%s\\n' {string.Join(' ', listed)}" + (!savesAll ? "" : isBash ? "; compgen -v" : "; set");
+        var listNames = $"command printf '%s\\n' {string.Join(' ', listed)}" + (savesAll ? "; " + SelectCode(command, "compgen -v", "set") : "");
         var used = DescriptorRegex().Matches(script).Select(m => m.Groups["number"].Value[0]).ToHashSet();
-        var prologue = Template.Replace("@VARIABLE@", isBash ? BashVariable : PosixVariable, StringComparison.Ordinal).ReplaceLineEndings("")
+        var prologue = Template.Replace("@VARIABLE@", SelectCode(command, BashVariable, PosixVariable), StringComparison.Ordinal)
+            .ReplaceLineEndings("")
             .Replace("@FD@", "8765".FirstOrDefault(number => !used.Contains(number), '8').ToString(), StringComparison.Ordinal)
             .Replace("@NONCE@", "cavra" + nonce, StringComparison.Ordinal).Replace("@NAMES@", listNames, StringComparison.Ordinal);
         var mayReplaceTrap = savesAll || script.Contains("trap", StringComparison.Ordinal);
         return ShellRestoreScript.InsertAfterShebang(mayReplaceTrap ? script + Epilogue : script, prologue + "\n");
+    }
+
+    /// <summary>A script with the default shell learns only on its host whether it runs in bash.</summary>
+    private static string SelectCode(StepCommand command, string bash, string posix)
+    {
+        if (AdHocScript.HasHeader(command))
+            return $"if [ -n \"${{BASH_VERSION-}}\" ]; then {bash}; else {posix}; fi";
+        return ShellRestoreScript.IsBashScript(command) ? bash : posix;
     }
 
     [GeneratedRegex(@"(?<number>[0-9])[<>]|[<>]&(?<number>[0-9])", RegexOptions.ExplicitCapture, Timeout.Infinite)]

@@ -27,9 +27,11 @@ public static class ShellRestoreScript
         return InsertAfterShebang(command.Shell ? command.Argv[0] : FormatArguments(command.Argv), string.Concat(lines));
     }
 
-    /// <summary>Returns a script command with the text inserted at its start. A shebang remains the first line.</summary>
+    /// <summary>Returns a script command with the text inserted at its start. The lines that choose its shell remain first.</summary>
     internal static StepCommand InsertAfterShebang(string script, string text)
     {
+        if (AdHocScript.HasHeader(script))
+            return new() { Argv = [script.Insert(AdHocScript.Header.Length, text)], Shell = true };
         var start = script.StartsWith("#!", StringComparison.Ordinal) ? (script + "\n").IndexOf('\n', StringComparison.Ordinal) : -1;
         return new() { Argv = [start < 0 ? text + script : $"{script[..start]}\n{text}{script[start..]}"], Shell = true };
     }

@@ -186,10 +186,10 @@ public static partial class RunbookDraftGenerator
         return new(command.Title ?? "", shell, extractor.ParameterizeCommand(text, shell));
     }
 
-    // Other commands stay in sh, so that the draft also runs on hosts without bash.
+    // Other commands stay in sh, so that guided mode also runs the draft on hosts without bash.
     private static bool DependsOnBash(string text) => BashFeatureFinder.Find(text) is not null || ShellDependentCallRegex().IsMatch(text);
 
-    /// <summary>Writes out what policy expands only in ad hoc commands, so that the step keeps its automatic rollback or stays a read.</summary>
+    /// <summary>Writes out what policy expands only for the default shell, so that the step keeps its automatic rollback or stays a read.</summary>
     private static DraftCommand ExpandShorthands(DraftCommand command) =>
         command is { Text: { } text and not ['#', '!', ..], Block: null, Hosts.IsDefaultOrEmpty: false }
             ? command with { Text = ShellScriptParser.ExpandBashShorthands(text) }

@@ -11,8 +11,8 @@ public static class WrittenValueAnalyzer
     /// <summary>Returns whether an ad hoc command may write the values in its text.</summary>
     public static bool MayWrite(string commandText)
     {
-        var header = commandText.StartsWith("#!", StringComparison.Ordinal) ? "" : AdHocScript.Header;
-        return !ReadOnlyStepAnalyzer.AppearsReadOnly(new() { Argv = [header + commandText], Shell = true }, PolicyData.Default, isOnHosts: true);
+        var script = DefaultShell.Apply(commandText);
+        return !ReadOnlyStepAnalyzer.AppearsReadOnly(new() { Argv = [script], Shell = true }, PolicyData.Default, isOnHosts: true);
     }
 
     /// <summary>Returns the first step that uses an output in a change or a rollback, also by way of other steps' outputs, or null.</summary>

@@ -87,6 +87,22 @@ public static class GrantBinding
         return new(digest, ComputeInputsDigest(inputs, behavior.HostOnlyInputs), behavior.IsRollout);
     }
 
+    /// <summary>Lists the grants that bind one version of a runbook, and not the next.</summary>
+    /// <param name="granted">The digest that each grant binds, by its ID.</param>
+    public static List<string> ListEndedGrants(ImmutableArray<NamedValue> granted, Runbook before, Runbook after)
+    {
+        if (granted.IsDefaultOrEmpty)
+            return [];
+        var lost = ListDigests(before).Except(ListDigests(after), StringComparer.Ordinal).ToList();
+        return [.. granted.Where(grant => lost.Contains(grant.Value)).Select(grant => grant.Name)];
+
+        static string[] ListDigests(Runbook runbook)
+        {
+            var behavior = new RunbookBehavior(runbook).ComputeDigest();
+            return [CanonicalRunbookSerializer.ComputeDigest(runbook), behavior, ComputeDigest($"as_written {behavior}")];
+        }
+    }
+
     internal static string ComputeInputsDigest(InputValidationResult inputs, params IReadOnlyList<string> ignored)
     {
         using var digest = new DigestWriter("cavra.grant-inputs.v1");

@@ -38,6 +38,7 @@ internal static class CustomWorkerRule
         Network = step.Network,
         SandboxProfile = step.SandboxProfile,
         EnforceReadOnly = step.EnforceReadOnly,
+        ChecksPipelines = step.ChecksPipelines,
         Decision = step.Decision,
         Digest = step.Digest,
         RollbackDigest = step.RollbackDigest,

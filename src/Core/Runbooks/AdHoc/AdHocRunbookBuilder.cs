@@ -113,28 +113,17 @@ public static class AdHocRunbookBuilder
     /// Converts command text to its runbook form. Plain words become an argument list, which every profile allows. Anything else becomes a
     /// script that stops at the first failure or unset variable.
     /// </summary>
-    public static (IReadOnlyList<string>? Words, string Script) ParseCommandText(string text) => PlainCommandParser.Parse(text) is { } words
-        ? (words, "")
-        : (null, (text.StartsWith("#!", StringComparison.Ordinal) ? "" : ScriptInputFormatter.SandboxHeader) + text.Trim());
-
-    internal static StepCommand ToStepCommand(string text)
+    public static (IReadOnlyList<string>? Words, string Script) ParseCommandText(string text) => DefaultShell.CreateCommand(text) switch
     {
-        var (words, script) = ParseCommandText(text);
-        return words is null ? new() { Argv = [script], Shell = true } : new() { Argv = [.. words] };
-    }
+        { Shell: true, Argv: [var script] } => (null, script),
+        var plain => (plain.Argv, ""),
+    };
 
-    /// <summary>People paste bash, and <c>sh</c> can run the same text with another result, as its <c>echo</c> does with a backslash.</summary>
-    private static StepCommand ToBashCommand(string text)
-    {
-        var command = ToStepCommand(text);
-        if (text.StartsWith("#!", StringComparison.Ordinal) || (!command.Shell && !BashFeatureFinder.IsBashBuiltin(command.Argv)))
-            return command;
-        return new() { Argv = [AdHocScript.Header + text.Trim()], Shell = true };
-    }
+    internal static StepCommand ToStepCommand(string text) => DefaultShell.CreateCommand(text);
 
     /// <summary>As with ssh, neither a failure nor an unset variable stops the script, and a first line with <c>#!</c> is a comment.</summary>
     private static StepCommand ToWrappedCommand(string text) =>
-        ToBashCommand(text) is { Shell: false } plain ? plain : PromptScript.Create(text.Trim(), [], "+eu");
+        ToStepCommand(text) is { Shell: false } plain ? plain : PromptScript.Create(text.Trim(), [], "+eu");
 
     /// <summary>A notebook's block runs as it would in a terminal: in its own shell, and without stopping at the first failure.</summary>
     private static StepCommand ToStepCommand(string text, AdHocCommand source)
@@ -146,10 +135,11 @@ public static class AdHocRunbookBuilder
         if (source is { IsWrapped: true, Hosts.IsDefaultOrEmpty: false })
             return ToWrappedCommand(text);
         if (source.Block is not { } block)
-            return source is { Hosts.IsDefaultOrEmpty: true, Target: null } ? ToStepCommand(text) : ToBashCommand(text);
+            return ToStepCommand(text);
         if (MarkdownTerminalTracker.CreateCommand(text, block.Shell) is { Shell: false } plain)
             return plain;
-        var shebang = block.Shell == "sh" || text.StartsWith("#!", StringComparison.Ordinal) ? "" : $"#!/usr/bin/env {block.Shell}\n";
+        var shell = block.Shell == "sh" && BashFeatureFinder.Find(text) is not null ? "bash" : block.Shell;
+        var shebang = shell == "sh" || text.StartsWith("#!", StringComparison.Ordinal) ? "" : $"#!/usr/bin/env {shell}\n";
         return new() { Argv = [shebang + text], Shell = true };
     }
 

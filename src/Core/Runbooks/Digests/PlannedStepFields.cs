@@ -118,6 +118,8 @@ public static class PlannedStepFields
 
         if (step.AllHosts.Any(host => host.SudoCredential is not null))
             digest.WriteString("sudo").WriteList(step.Hosts, host => digest.WriteString(host.SudoCredential));
+        if (step.ChecksPipelines)
+            digest.WriteString("pipelines");
         if (step.OnUnhealthy is { } action)
             digest.WriteString("unhealthy").WriteNumber((int)action);
         if (step is not { HostChange: null, Undo: null })

@@ -88,10 +88,8 @@ internal static class ShellInputBinder
                 prologue.Append(variables[i]).Append('=').Append(ShellQuoting.QuoteAlways(quotedValue)).Append('\n');
         }
 
-        // Insert the prologue after the shebang, which must remain the first line.
         var text = InsertVariableReferences(script, variables, contexts);
-        var start = text.StartsWith("#!", StringComparison.Ordinal) ? text.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
-        return text.Insert(start, prologue.ToString());
+        return text.Insert(ScriptInputFormatter.GetCodeStart(text), prologue.ToString());
     }
 
     private static string FormatCodeInjectionError(string program, string template) =>

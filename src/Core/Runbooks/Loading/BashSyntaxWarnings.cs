@@ -19,10 +19,9 @@ internal static class BashSyntaxWarnings
         if (map["command"] is not RawScalar script || FindMisreadFeature(script.Text) is not { } feature)
             return nested;
         return nested.Prepend(new(script.Mark.Line, script.Mark.Column, prefix + "command",
-            $"`{feature}` needs bash, but this script runs in sh, which may misread it. Use POSIX syntax, start the script with "
-            + "#!/usr/bin/env bash, or mark a Markdown code block as bash."));
+            $"`{feature}` needs bash, but this script runs in sh, which may misread it. Use POSIX syntax, or remove the shebang line."));
     }
 
     private static string? FindMisreadFeature(string script) =>
-        ShebangInterpreter.FromScript(script) is null or { Program: "sh" or "dash" } ? BashFeatureFinder.Find(script) : null;
+        ShebangInterpreter.FromScript(script) is { Program: "sh" or "dash" } ? BashFeatureFinder.Find(script) : null;
 }

@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Loading;
 
-/// <summary>Warns about looped scripts in which a line can fail without failing its item.</summary>
+/// <summary>Warns about looped scripts with a shebang, in which a line can fail without failing its item.</summary>
 internal static class LoopScriptWarnings
 {
     private const string Message =
@@ -30,6 +30,8 @@ internal static class LoopScriptWarnings
 
     private static bool CanHideFailure(string script)
     {
+        if (ShebangInterpreter.FromScript(script) is null)
+            return false;
         var lines = script.Replace("\\\n", " ", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (lines.Any(line => line.Split(' ') is ["set" or ['#', '!', ..], .. var options] && options.Any(IsStopOption)))

@@ -4,6 +4,7 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.Shells;
 using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Runbooks.Loading;
@@ -67,7 +68,7 @@ public static class RunbookLoader
         string text, RunbookFormat format = RunbookFormat.Yaml, IUsedRunbookResolver? usableRunbooks = null, string? defaultId = null)
     {
         var problems = new RunbookProblemCollector();
-        var tree = ParseTree(text, format, problems, defaultId);
+        var tree = DefaultShellExpander.Expand(ParseTree(text, format, problems, defaultId));
         if (ParseAndValidate(tree, RunbookSchemaDefinition.Runbook, problems) is not var (runbook, rules))
             return new RunbookLoadResult(null, problems.ToSortedList());
         var composer = UsesOtherRunbooks(runbook)
@@ -126,6 +127,13 @@ public static class RunbookLoader
             ? RunbookBinder.BindRunbook(map)
             : null;
 
+    /// <summary>Like <see cref="ReadAsWritten"/>, but the scripts have the shell that a new version would give them.</summary>
+    internal static Runbook? ReadWithDefaultShell(RunbookDocument document)
+    {
+        var tree = ParseTree(document.Source, GetFormatForContentType(document.ContentType), new RunbookProblemCollector(), document.RunbookId);
+        return DefaultShellExpander.Expand(tree) is RawMap map ? RunbookBinder.BindRunbook(map) : null;
+    }
+
     /// <summary>Adds <see cref="Runbook.OptionalInputs"/> to a runbook that was loaded from a version's canonical JSON.</summary>
     public static Runbook AddOptionalInputs(Runbook stored, RunbookDocument document) =>
         stored.Inputs.Any(input => input is { Required: false, Default: null }) && ReadAsWritten(document) is { } written
@@ -140,7 +148,8 @@ public static class RunbookLoader
     public static IReadOnlyList<RunbookProblem> ValidateStandalone(string text, RunbookFormat format = RunbookFormat.Yaml)
     {
         var problems = new RunbookProblemCollector();
-        if (ParseAndValidate(ParseTree(text, format, problems, RunbookIds.Unnamed), RunbookSchemaDefinition.Runbook, problems)
+        var tree = DefaultShellExpander.Expand(ParseTree(text, format, problems, RunbookIds.Unnamed));
+        if (ParseAndValidate(tree, RunbookSchemaDefinition.Runbook, problems)
             is var (runbook, rules) && !problems.HasProblems && !UsesOtherRunbooks(runbook))
             ReloadFromCanonicalJson(runbook, null, rules, problems);
         return problems.ToSortedList();
@@ -183,7 +192,7 @@ public static class RunbookLoader
             ? StepFolder.FindPlaybookDirectories(RunbookBinder.BindRunbook(map), folderPath)
             : [];
 
-    /// <summary>Returns a warning for each script that runs in <c>sh</c> but has bash syntax.</summary>
+    /// <summary>Returns a warning for each script that names <c>sh</c> but has bash syntax.</summary>
     public static IReadOnlyList<RunbookProblem> FindBashSyntax(string text, RunbookFormat format) =>
         [.. BashSyntaxWarnings.Find(ParseTree(text, format, new RunbookProblemCollector()), "")];
 

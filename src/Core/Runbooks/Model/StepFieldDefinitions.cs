@@ -33,7 +33,7 @@ internal static class StepFieldDefinitions
         {
             IsRequired = true,
         },
-        StepField.CreateBooleanField("shell", "Whether the command is a script that runs with /bin/sh -c. Default: true for a string.",
+        StepField.CreateBooleanField("shell", "Whether the command is a script. Default: true for a string.",
             s => s.Command.Shell, (s, v) => s.Command = s.Command with { Shell = v }),
         new("timeout", StepFieldSchemas.TimeoutShape,
             (s, read) => s.Timeout = read.GetDuration("timeout") ?? s.Timeout, (json, s) => json.WriteDuration("timeout", s.Timeout)),

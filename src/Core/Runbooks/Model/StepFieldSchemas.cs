@@ -48,7 +48,7 @@ internal static class StepFieldSchemas
     public static readonly ValueShape CommandShape = new UnionShape("The command must be a list of arguments or a script.",
         new ListShape("The program and its arguments, one per element. They are not interpreted by a shell.",
             new CommandArgumentShape("One argument.", 32 * 1024), 1, 256),
-        new TextShape("A script that runs with /bin/sh -c.", 32 * 1024, Multiline: true));
+        new TextShape("A script. Without a shebang line, it runs in bash with set -eu.", 32 * 1024, Multiline: true));
 
     public static StepCommand ReadCommand(RawMapReader reader) =>
         new()

@@ -175,8 +175,7 @@ internal static class StepLoop
     private static StepCommand RepeatInScript(
         StepConnector connector, StepCommand command, IEnumerable<string> items, Dictionary<string, string> scope)
     {
-        var hasShebang = command.Shell && command.Argv[0].StartsWith("#!", StringComparison.Ordinal);
-        var shebang = hasShebang ? command.Argv[0].Split('\n')[0] + "\n" : "";
+        var shebang = command.Shell ? command.Argv[0][..ScriptInputFormatter.GetCodeStart(command.Argv[0])] : "";
         var stopsOnError = shebang.Split(' ').Any(word => word is ['-', not '-', ..] && word.Contains('e', StringComparison.Ordinal));
         var opening = stopsOnError ? "(\n" : "(set +e\n";
         var script = new StringBuilder(shebang).Append("set -e");

@@ -1,5 +1,6 @@
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Shells;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
@@ -24,7 +25,7 @@ public static class MarkdownRunbookWarnings
     {
         if (current.Runbook is not { } runbook)
             return $"This release would reject line {current.Problems[0].Line}: {current.Problems[0].Message}";
-        var (before, after) = (DescribeSteps(stored), DescribeSteps(runbook));
+        var (before, after) = (DescribeSteps(stored), DescribeSteps(new ShellComparison(runbook, stored, isMarkdown: true).WithStoredShells));
         var same = before.Zip(after).TakeWhile(pair => pair.First == pair.Second).Count();
         return same < after.Count ? $"This release would plan step {same + 1} (line {current.StepLines[same]}) differently."
             : same < before.Count ? $"This release would omit step {same + 1} and all later steps."

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Terminals;
-using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -25,14 +25,12 @@ internal sealed class MarkdownTerminalTracker
     /// <summary>Converts a block's text to a command. A single plain command needs no shell, so it becomes an argument list.</summary>
     public static StepCommand CreateCommand(string text, string shell)
     {
-        var (words, script) = AdHocRunbookBuilder.ParseCommandText(text);
-        // These bash builtins look like plain commands, but no program can do their work.
-        if (words is ["printf", "-v", ..] or ["mapfile" or "readarray" or "builtin" or "dirs", ..])
-            script = "set -eu\n" + text.Trim();
-        else if (words is not null)
-            return new() { Argv = [.. words] };
-        var shebang = shell == "sh" || script.StartsWith("#!", StringComparison.Ordinal) ? "" : $"#!/usr/bin/env {shell}\n";
-        return new() { Argv = [MarkdownPlaceholderParser.RequoteTemplates(shebang + script)], Shell = true };
+        var command = DefaultShell.CreateCommand(text);
+        if (!command.Shell)
+            return command;
+        // People mark any shell code as `sh` or `bash`, for its highlighting. Only `zsh` names a shell.
+        var script = shell == "zsh" && AdHocScript.HasHeader(command) ? "#!/usr/bin/env zsh\nset -eu\n" + text.Trim() : command.Argv[0];
+        return command with { Argv = [MarkdownPlaceholderParser.RequoteTemplates(script)] };
     }
 
     /// <summary>Returns the terminal name for the next command step, or null if no earlier block changes shell state.</summary>

@@ -1,6 +1,8 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Calls;
+using Cavra.Actors.Hosts.Pipelines;
 using Cavra.Actors.Hosts.Privacy;
+using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
@@ -25,8 +27,8 @@ internal static class CommandLaunchFactory
     /// </summary>
     public static ConnectorLaunch CreateLaunch(ConnectorCall call)
     {
-        var command = ValueReportScript.AddReports(call, call.Command);
-        var launch = CreateLaunch(ShellCaptureScript.AddSnapshots(command, call.SavedVariables, call.Nonce));
+        var command = PipelineCheckScript.AddChecks(call.Step, ValueReportScript.AddReports(call, call.Command));
+        var launch = CreateLaunch(ShellCaptureScript.AddSnapshots(command, call.SavedVariables, call.Nonce), AdHocShellScript.FromCall(call));
         if (StepFolder.FindArchive(call.Step) is not { } archive)
             return launch;
         // A subdirectory of the copy does not exist until the archive is unpacked.
@@ -39,13 +41,14 @@ internal static class CommandLaunchFactory
         };
     }
 
-    private static ConnectorLaunch CreateLaunch(StepCommand command) =>
-        command.Shell && ShebangInterpreter.FromScript(command.Argv[0]) is { } interpreter
-            ? new()
-            {
-                Argv = [.. interpreter.Argv,
-                $"{ConnectorLaunch.FilesDirectory}/{ScriptFileName}"],
-                Files = [new ConnectorFile(ScriptFileName, command.Argv[0])]
-            }
-            : new() { Argv = command.ExecArgv };
+    private static ConnectorLaunch CreateLaunch(StepCommand command, AdHocShellScript? defaultShell)
+    {
+        if (!command.Shell || ShebangInterpreter.FromScript(command.Argv[0]) is not { } interpreter)
+            return new() { Argv = command.ExecArgv };
+        var path = $"{ConnectorLaunch.FilesDirectory}/{ScriptFileName}";
+        if (defaultShell is null || !AdHocScript.HasHeader(command))
+            return new() { Argv = [.. interpreter.Argv, path], Files = [new(ScriptFileName, command.Argv[0])] };
+        // Without the header, errors have the line numbers of the script as it was written.
+        return new() { Argv = defaultShell.ListWorkerArguments(path), Files = [new(ScriptFileName, command.Argv[0][AdHocScript.Header.Length..])] };
+    }
 }

@@ -22,7 +22,8 @@ internal static class PerHostCommandFormatter
         var text = new StringBuilder();
         foreach (var variant in variants)
         {
-            var body = text.Length < MaxCommandsLength ? variant.Key.ToString().TrimEnd('\n') : DescribeValues(variant.First());
+            var command = ScriptInputFormatter.RemoveHeader(variant.Key.ToString());
+            var body = text.Length < MaxCommandsLength ? command.TrimEnd('\n') : DescribeValues(variant.First());
             text.Append("# on ").Append(RangeListFormatter.FormatNames(variant.Select(host => host.Host))).Append('\n').Append(body).Append('\n');
         }
 

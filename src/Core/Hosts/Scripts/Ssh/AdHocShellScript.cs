@@ -1,14 +1,18 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Hosts.Scripts.Ssh;
 
-/// <summary>Builds the shell code that selects the shell of an ad hoc command on its host.</summary>
+/// <summary>Builds the shell code that selects bash or <c>sh</c> for a script with the <see cref="DefaultShell"/>.</summary>
 /// <remarks>SSH certificates cover this text, so changing it requires a new <c>FormatLevel</c>.</remarks>
 /// <param name="BashUse">The reason why the host must have bash, as a clause, or null if <c>sh</c> will do.</param>
 internal sealed record AdHocShellScript(string? BashUse)
 {
+    /// <summary>The kernel's limit for one environment variable, less its name.</summary>
+    public const int MaxScriptBytes = 131_000;
+
     private const string MissingBashMarker = "cavra-no-bash";
 
     /// <summary>Returns null unless the call runs a step's command or rollback, and one of them is an <see cref="AdHocScript"/>.</summary>
@@ -44,6 +48,14 @@ internal sealed record AdHocShellScript(string? BashUse)
         fi
         set -eu; eval "$cavra_script"
         """;
+
+    /// <summary>Returns the arguments that run a script file on a worker.</summary>
+    public ImmutableArray<string> ListWorkerArguments(string path)
+    {
+        var refusal = $"the worker has no bash, but {BashUse}. Nothing was run. Use POSIX syntax, or install bash on the worker";
+        var fallback = BashUse is null ? "exec /bin/sh -eu \"$0\"" : $"echo {ShellQuoting.QuoteAlways(refusal)} >&2; exit 127";
+        return ["/bin/sh", "-c", $"if command -v bash >/dev/null 2>&1; then exec bash --norc -eu \"$0\"; fi; {fallback}", path];
+    }
 
     public static ConnectorFailure? DetectMissingBash(ConnectorCall call, ConnectorExitResult exit)
     {

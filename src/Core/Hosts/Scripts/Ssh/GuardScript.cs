@@ -1,6 +1,7 @@
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Pipelines;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -43,7 +44,7 @@ public static class GuardScript
     private static string BuildWrittenRollback(PlannedStep step)
     {
         var command = step.Rollback!.Command.Edit is { } edit ? FileEditScript.Build(edit) : step.Rollback.Command;
-        return RemoteScriptBuilder.BuildUnattended(command, step.WorkingDirectory);
+        return RemoteScriptBuilder.BuildUnattended(PipelineCheckScript.AddChecks(step, command), step.WorkingDirectory);
     }
 
     private static string FormatSettings(PlannedStep step, string runKey, PlannedHost host)

@@ -150,7 +150,7 @@ internal static class RemoteScriptBuilder
         if (!command.Shell)
             return "exec " + QuoteArguments(command, hasFiles);
         var script = command.Argv[0];
-        if (selectsShell && AdHocScript.HasHeader(script))
+        if (selectsShell && AdHocScript.HasHeader(script) && Encoding.UTF8.GetByteCount(script) <= AdHocShellScript.MaxScriptBytes)
             return AdHocShellScript.BuildRunCommand(quote(script[AdHocScript.Header.Length..]));
         if (ShebangInterpreter.FromScript(script) is not { } interpreter)
             return "eval " + quote(script);

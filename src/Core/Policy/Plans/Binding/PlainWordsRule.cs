@@ -3,6 +3,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans.Binding;
 
@@ -28,7 +29,7 @@ internal static class PlainWordsRule
 
     private static StepCommand? ToWords(StepCommand command)
     {
-        if (!command.Shell || PlainCommandParser.Parse(command.Argv[0]) is not { } words)
+        if (!command.Shell || PlainCommandParser.Parse(ScriptInputFormatter.RemoveHeader(command.Argv[0])) is not { } words)
             return null;
         return words.Any(InputTemplateParser.HasTemplate) || BashFeatureFinder.IsBashBuiltin([.. words]) ? null : new() { Argv = [.. words] };
     }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Pipelines;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Approvals;
@@ -49,6 +50,7 @@ internal sealed class StepDecider(
         return planned with
         {
             Destructive = destructive,
+            ChecksPipelines = HasPipelineInChange(planned),
             IsProvenReadOnly = planned.IsProvenReadOnly || HasNoEffect(planned, request),
             EnforceReadOnly = planned.EnforceReadOnly
                 || (planned is { IsProvenReadOnly: true, Cluster: not { IsPrivilegedRead: true } }
@@ -66,6 +68,17 @@ internal sealed class StepDecider(
     /// <summary>Returns whether the step changes nothing, as whichever user, even if it inspects nothing either.</summary>
     public static bool HasNoEffect(PlannedStep step, CompileRequest request) =>
         step is { Rollback: null, Ask: null } && ReadOnlyStepAnalyzer.HasNoSideEffects(step with { Become = null }, request.Profile, request.Policy);
+
+    /// <summary>A read keeps the result of its pipeline's last command.</summary>
+    private bool HasPipelineInChange(PlannedStep step)
+    {
+        if (step.Rollback is { } rollback && PipelineCheckScript.AppliesTo(rollback.Command))
+            return true;
+        return step is { Phase: StepPhase.Main, IsProvenReadOnly: false }
+            && PipelineCheckScript.AppliesTo(step.Command)
+            && !ReadOnlyStepAnalyzer.IsRollbackUnnecessary(step, request.Profile, request.Policy)
+            && !ReadOnlyStepAnalyzer.AppearsReadOnly(step.Command, request.Policy, isOnHosts: !step.Hosts.IsDefaultOrEmpty);
+    }
 
     private PolicyDecision AddDenial(PolicyDecision decision, int number)
     {

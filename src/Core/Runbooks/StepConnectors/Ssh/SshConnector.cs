@@ -6,6 +6,7 @@ using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Pipelines;
 using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Hosts.Scripts.Ssh;
@@ -73,7 +74,7 @@ public sealed class SshConnector : StepConnector
         if (call.Command.Edit is { } edit)
             command = FileEditScript.Build(edit);
         command = PullCheckScript.AddChecks(call, command, plain => ValueReportScript.AddReports(call, ProgressMarkScript.AddMarks(call, plain)));
-        command = PromptHooks.AddCalls(call.Step, command);
+        command = PromptHooks.AddCalls(call.Step, PipelineCheckScript.AddChecks(call.Step, command));
         call = call with { SudoCredential = PrivilegeEscalation.FindTypedSudoCredential(call) };
         return new ConnectorLaunch
         {
