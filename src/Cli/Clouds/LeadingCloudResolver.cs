@@ -11,12 +11,14 @@ namespace Cavra.Actors.Cli.Clouds;
 internal static class LeadingCloudResolver
 {
     internal const string OptionName = "--cloud";
+    internal const string TargetOptionName = "--target";
 
-    /// <summary>Returns null unless the arguments name a cloud with the option.</summary>
+    /// <summary>Returns null unless the arguments name a cloud or another such target with an option.</summary>
     internal static IReadOnlyList<string>? RewriteForOption(Command doCommand, string[] args)
     {
         var (options, words) = DoArgumentSplitter.SplitBeforeProgram(doCommand, args, hasTarget: false);
-        return options.Exists(option => option.Split('=')[0] == OptionName) && words.Count > 0 ? [.. options, "--", .. words] : null;
+        var hasOption = options.Exists(option => option.Split('=')[0] is OptionName or TargetOptionName);
+        return hasOption && words.Count > 0 ? [.. options, "--", .. words] : null;
     }
 
     /// <summary>Returns null if the arguments do not start with a cloud.</summary>

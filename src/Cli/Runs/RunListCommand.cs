@@ -69,6 +69,8 @@ internal static class RunListCommand
             (query, value) => query.Database = value),
         (new("--cloud") { Description = "Show only runs on this cloud", HelpName = "NAME" },
             (query, value) => query.Target = CloudCommands.ToTarget(value)),
+        (new("--target") { Description = "Show only runs on this target, such as cloud/prod-aws", HelpName = "KIND/NAME" },
+            (query, value) => query.Target = value),
         (new("--search") { Description = "Search commands, targets, paths, tables, reasons, tickets, runbooks and requesters", HelpName = "TEXT" },
             (query, value) => query.Text = value),
         (new("--since") { Description = $"Show only runs created after this time: {TimeArgumentParser.AcceptedFormats}", HelpName = "TIME" },

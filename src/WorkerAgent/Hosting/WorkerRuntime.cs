@@ -392,6 +392,7 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
                 new HostChangeHandler(commands, setup.Launcher, time, label),
                 new DatabaseChangeHandler(commands, targets, time),
                 new CloudCommandHandler(commands, targets, new CloudLoginProvider(roles)),
+                .. ChangeHandlers.CreateRegistered(commands),
             ];
             return new SandboxStepExecutor(commands, handlers, setup.Machine, setup.Proofs, time, options.OutputLimitBytes);
         }

@@ -6,7 +6,7 @@ namespace Cavra.Actors.ApiHost.Tests.Targets;
 
 /// <summary>Shows that a kind of target needs no line in the product, by using <see cref="VendorKind"/> in prod.</summary>
 [Trait("Tier", "Slow")]
-public sealed class FourthKindTests(VendorFixture fixture) : IClassFixture<VendorFixture>
+public sealed partial class FourthKindTests(VendorFixture fixture) : IClassFixture<VendorFixture>
 {
     private TestApiClient Member => fixture.Teams.Member;
 

@@ -96,6 +96,8 @@ public sealed class VendorFixture : IAsyncLifetime
         app.MapGet("/{name}", (string name) => $"{name} is {Flags[name]}\n");
         app.MapPut("/{name}/{value}", (string name, string value, HttpRequest request) =>
         {
+            if (request.Headers.Authorization == $"Bearer {VendorChangeHandler.PreviewToken}")
+                return Results.Text(VendorChangeHandler.FormatChange(name, Flags[name], value));
             if (request.Headers.Authorization != $"Bearer {Token}")
                 return Results.Unauthorized();
             Flags[name] = value;

@@ -3,6 +3,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
+using Cavra.Actors.WorkerAgent.Changes;
 
 namespace Cavra.Actors.ApiHost.Tests.Targets;
 
@@ -10,15 +11,22 @@ namespace Cavra.Actors.ApiHost.Tests.Targets;
 internal sealed class VendorKind : WorkerTargetKind<Vendor>
 {
     public const string KindName = "vendor";
+    public const string TokenVariable = "VENDOR_TOKEN";
 
     public override string Name => KindName;
 
+    public override ImmutableArray<object> Rules { get; } = [new VendorPreviews(), new VendorUndoRules()];
+
     [ModuleInitializer]
-    internal static void Register() => TargetKinds.Register(new VendorKind());
+    internal static void Register()
+    {
+        TargetKinds.Register(new VendorKind());
+        ChangeHandlers.Register(commands => new VendorChangeHandler(commands));
+    }
 
     protected override IEnumerable<string> ListEndpoints(Vendor target) => [target.Endpoint];
 
-    protected override IEnumerable<CredentialUse> ListLogins(Vendor target) => [new(target.Credential, "VENDOR_TOKEN", 300)];
+    protected override IEnumerable<CredentialUse> ListLogins(Vendor target) => [new(target.Credential, TokenVariable, 300)];
 }
 
 internal sealed record Vendor(string Name, string Endpoint, string Credential, ImmutableSortedDictionary<string, string> Labels) : IInventoryTarget

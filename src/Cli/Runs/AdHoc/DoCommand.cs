@@ -52,6 +52,11 @@ internal sealed class DoCommand
         Description = "Cloud whose login, variables and endpoints the command gets (see `cavra cloud list`)",
         HelpName = "NAME",
     };
+    private readonly Option<string?> _target = new(LeadingCloudResolver.TargetOptionName)
+    {
+        Description = "Target as in a runbook's `target` field, such as cloud/prod-aws",
+        HelpName = "KIND/NAME",
+    };
     private readonly Option<string?> _namespace = new("--namespace")
     {
         Description = "Default Kubernetes namespace for the command. The command cannot change anything outside this namespace.",
@@ -101,8 +106,8 @@ internal sealed class DoCommand
         {
             instance._command, instance._ticket, instance._environment, instance._run, instance._hosts, instance._become, instance._timeout,
             instance._rollback, instance._guard, instance._noRollback, instance._reason, instance._use,
-            instance._cluster, instance._namespace, instance._cloud, instance._input, instance._comment, instance._noStdin, instance._noDiff,
-            instance._detach,
+            instance._cluster, instance._namespace, instance._cloud, instance._target, instance._input, instance._comment, instance._noStdin,
+            instance._noDiff, instance._detach,
         };
         instance._folder.AddTo(command, instance._command);
         instance._window.AddTo(command);
@@ -113,6 +118,8 @@ internal sealed class DoCommand
             if (modesSpecified.Count(g => g) != 1) result.AddError("Specify exactly one of: a command after --, --use RUNBOOK or --comment TEXT.");
             if (result.GetResult(instance._run) is not null && result.GetResult(instance._environment) is not null)
                 result.AddError("--env cannot be combined with --run, because the command runs in the environment of the paused run.");
+            if (result.GetResult(instance._target) is not null && result.GetResult(instance._cloud) is not null)
+                result.AddError("--target cannot be combined with --cloud, because a command has one target.");
         });
         return command.WithApiHandler(context, "operator", instance.ExecuteAsync);
     }
@@ -234,7 +241,7 @@ internal sealed class DoCommand
         RunbookId = call.GetValue(_use),
         Cluster = call.GetValue(_cluster),
         Namespace = call.GetValue(_namespace),
-        Target = CloudCommands.ToTarget(call.GetValue(_cloud)),
+        Target = call.GetValue(_target) ?? CloudCommands.ToTarget(call.GetValue(_cloud)),
         Become = call.GetValue(_become),
         Timeout = call.GetValue(_timeout),
         Rollback = call.GetValue(_rollback),

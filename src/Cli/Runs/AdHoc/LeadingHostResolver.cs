@@ -16,7 +16,7 @@ namespace Cavra.Actors.Cli.Runs.AdHoc;
 /// </summary>
 internal static class LeadingHostResolver
 {
-    private static readonly string[] TargetOptions = ["--hosts", "--cluster", LeadingCloudResolver.OptionName];
+    private static readonly string[] TargetOptions = ["--hosts", "--cluster", LeadingCloudResolver.OptionName, LeadingCloudResolver.TargetOptionName];
 
     /// <summary>Returns null if the arguments do not start with a target.</summary>
     /// <exception cref="CliFailureException">An option could belong to the program or to Cavra.</exception>
