@@ -44,13 +44,15 @@ internal static class RunUndoCommand
         }, shouldShowRequest: true);
     }
 
-    /// <summary>A person gets the offer that <c>:undo</c> makes. A script keeps the released selection.</summary>
+    /// <summary>A person gets the offer that <c>:undo</c> makes. A script gets the server's selection, unless that is empty.</summary>
     private static async Task<SessionView> UndoTicketAsync(ApiCommandContext call, JobUndoRequest request, long[] runs, string key)
     {
         if (runs.Length > 0)
             request.SessionIds = runs;
         else if (call.IsInteractive)
             await new UndoQuestion(call, AskAsync).SelectAsync(request);
+        else
+            return await JobUndoStarter.SendOrOfferWithheldAsync(call, request, key);
         return await JobUndoStarter.SendAsync(call, request, key);
 
         async Task<string?> AskAsync(string question) =>

@@ -29,4 +29,22 @@ public sealed class UndoQuestionTests
         (body.TryGetProperty("also_undo", out var selected) ? selected.GetRawText() : null).ShouldBe(added);
         (body.TryGetProperty("leave_out", out var kept) ? kept.GetRawText() : null).ShouldBe(leftOut);
     }
+
+    [Theory]
+    [InlineData("true", "also_undo", "[]")]
+    [InlineData("false", "session_ids", "[5]")]
+    public async Task UndoAll_ScriptWhoseChangesAreAllWithheld_RequestsTheirUndoWithAWarning(string isSelected, string field, string expected)
+    {
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("POST /api/v1/executions/undo", """{"code":"nothing_to_undo","detail":"No changes are left for this undo."}""", 409)
+            .AddResponse("POST /api/v1/executions/undo/preview", Offer.Replace("true", isSelected, StringComparison.Ordinal))
+            .AddResponse("POST /api/v1/executions/undo", """{"session_id":7,"state":"completed"}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("run", "undo", "--all", "FIX-1")).ShouldBe(0, cli.Error);
+
+        var body = JsonElement.Parse(api.Requests.Last(request => request.Body.Contains("FIX-1", StringComparison.Ordinal)).Body);
+        body.GetProperty(field).GetRawText().ShouldBe(expected);
+        cli.Error.ShouldContain("cannot be undone");
+    }
 }
