@@ -120,6 +120,7 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(Grant))]
 [JsonSerializable(typeof(Page<Grant>))]
 [JsonSerializable(typeof(AccessExplanation))]
+[JsonSerializable(typeof(HostAccessList))]
 [JsonSerializable(typeof(Page<TargetProposal>))]
 [JsonSerializable(typeof(Page<UserProposal>))]
 [JsonSerializable(typeof(UserList))]

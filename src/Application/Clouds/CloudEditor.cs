@@ -24,4 +24,7 @@ public sealed class CloudEditor(
         InventoryCloud.MaxCloudsPerTenant,
         (ApiError.CloudsFull, $"The inventory has reached the limit of {InventoryCloud.MaxCloudsPerTenant} clouds."),
         "Another request is changing the clouds. Reload them");
+
+    protected override InventoryCloud ApplyDefaults(InventoryCloud? before, InventoryCloud target) =>
+        before is null ? target : CloudFieldDefinitions.RenewDefaults(before, target);
 }

@@ -42,7 +42,9 @@ public sealed class HookEditor(IHookStore store, IHookDirectory directory, HookS
 
     /// <inheritdoc/>
     protected override string FormatConflictMessage(string name, StoredHook? before, long expectedVersion) =>
-        $"Webhook {name} has changed since you loaded it. Reload it and try again.";
+        expectedVersion == 0
+            ? $"There is already a webhook named {name}."
+            : $"Webhook {name} has changed since you loaded it. Reload it and try again.";
 
     /// <inheritdoc/>
     protected override long GetNextVersion(StoredHook? before, Registry<StoredHook> registry) => (before?.Version ?? 0) + 1;

@@ -3,13 +3,12 @@ using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Investigations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.Investigations;
 
-/// <summary>Finds the runs of an investigation: all runs of its ticket in its environment, and their undos under any ticket.</summary>
+/// <summary>Finds all runs of a ticket, or those in an investigation's environment, and their undos under any ticket.</summary>
 public sealed class InvestigationRunFinder(ISessionReader sessions, RunAuthorizer access, UndoHistoryReader undos)
 {
     /// <summary>If a ticket has more runs, only the newest are returned.</summary>
@@ -28,10 +27,10 @@ public sealed class InvestigationRunFinder(ISessionReader sessions, RunAuthorize
     private readonly ConcurrentDictionary<SessionId, bool> _probes = new();
 
     /// <summary>Returns the filter for all of the runs, whoever may see them. It starts at the investigation or its oldest run.</summary>
-    public async Task<SessionFilter> CreateFilterAsync(TenantId tenant, Investigation investigation, CancellationToken cancellationToken)
+    public async Task<SessionFilter> CreateFilterAsync(TenantId tenant, TicketRecord ticket, CancellationToken cancellationToken)
     {
-        var own = await sessions.ListRowsAsync(tenant, SelectOwnRuns(investigation), cancellationToken);
-        var times = own.Items.Select(run => run.CreatedAt).Append(investigation.OpenedAt).ToList();
+        var own = await sessions.ListRowsAsync(tenant, SelectOwnRuns(ticket), cancellationToken);
+        var times = own.Items.Select(run => run.CreatedAt).Append(ticket.KnownAt).ToList();
         var since = times.Min();
         var ids = own.Items.Select(run => run.SessionId).ToHashSet();
         for (var depth = 0; depth < MaxUndoDepth; depth++)
@@ -43,6 +42,14 @@ public sealed class InvestigationRunFinder(ISessionReader sessions, RunAuthorize
         }
 
         return new() { Ids = [.. ids], Since = since, IncludeSteps = false };
+    }
+
+    /// <summary>Returns the record of a ticket in all environments, or null if the actor can see none of its runs.</summary>
+    public async Task<TicketRecord?> FindTicketAsync(Actor actor, string ticket, CancellationToken cancellationToken)
+    {
+        var filter = await access.RestrictAsync(actor, new() { TicketId = ticket, Limit = 1, IncludeSteps = false }, cancellationToken);
+        var page = await sessions.ListRowsAsync(actor.Tenant, filter, cancellationToken);
+        return page.Items is [var newest] ? new(ticket, newest.CreatedAt, null) : null;
     }
 
     /// <summary>Lists the runs that the actor may see, newest first and without probes. A page can therefore be short.</summary>
@@ -60,9 +67,11 @@ public sealed class InvestigationRunFinder(ISessionReader sessions, RunAuthorize
         return page with { Items = await undos.MarkUndoneAsync(runs.ToImmutable(), cancellationToken) };
     }
 
-    private static SessionFilter SelectOwnRuns(Investigation investigation)
+    private static SessionFilter SelectOwnRuns(TicketRecord ticket)
     {
         var filter = new SessionFilter { Limit = MaxRuns + 1, IncludeSteps = false };
+        if (ticket.Investigation is not { } investigation)
+            return filter with { TicketId = ticket.TicketId };
 
         // All implicit investigations of a user share one ticket.
         if (GeneratedTicket.IsGenerated(investigation.TicketId))

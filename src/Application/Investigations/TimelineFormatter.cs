@@ -16,14 +16,11 @@ internal sealed class TimelineFormatter(Func<string, string> getName)
     private readonly MarkdownBuilder _page = new();
     private readonly TimelineEventBuilder _events = new(getName);
 
-    public void AddHeader(Investigation investigation, DateTimeOffset now, int omittedCount, bool isCut)
+    public void AddHeader(TicketRecord ticket, DateTimeOffset now, int omittedCount, bool isCut)
     {
-        _page.AddBlock($"# Timeline of {MarkdownBuilder.Escape(investigation.TicketId)}");
-        List<string> facts =
-        [
-            $"- Environment: {InvestigationService.GetEnvironment(investigation).ToWireName()}",
-            $"- Exported at {FormatTime(now)}. All times are in UTC.",
-        ];
+        _page.AddBlock($"# Timeline of {MarkdownBuilder.Escape(ticket.TicketId)}");
+        var environment = ticket.Investigation is { } investigation ? InvestigationService.GetEnvironment(investigation).ToWireName() : "all";
+        List<string> facts = [$"- Environment: {environment}", $"- Exported at {FormatTime(now)}. All times are in UTC."];
         if (omittedCount > 0)
             facts.Add($"- Private or restricted runs that are left out: {omittedCount}");
         if (isCut)
@@ -31,14 +28,11 @@ internal sealed class TimelineFormatter(Func<string, string> getName)
         _page.AddBlock(facts);
     }
 
-    public void AddEvents(Investigation investigation, IEnumerable<TimelineEntry> entries, IEnumerable<RunComment> comments)
+    public void AddEvents(Investigation? investigation, IEnumerable<TimelineEntry> entries, IEnumerable<RunComment> comments)
     {
-        List<TimelineEvent> events =
-        [
-            CreateRemark(investigation.OpenedAt, "Investigation opened", investigation.OpenedBy, investigation.Reason),
-            .. entries.SelectMany(_events.ListEvents),
-            .. comments.Select(FormatComment),
-        ];
+        List<TimelineEvent> events = [.. entries.SelectMany(_events.ListEvents), .. comments.Select(FormatComment)];
+        if (investigation is not null)
+            events.Insert(0, CreateRemark(investigation.OpenedAt, "Investigation opened", investigation.OpenedBy, investigation.Reason));
         if (investigation is { ClosedBy: { } closer, ClosedAt: { } closedAt })
             events.Add(CreateRemark(closedAt, "Investigation closed", closer, investigation.Outcome));
         var rows = events.OrderBy(e => e.At).Select(e => $"| {FormatTime(e.At)} | {e.What} | {e.Who} | {e.ApprovedBy} | {e.Why} | {e.Result} |");

@@ -3,7 +3,6 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Investigations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Subjects;
@@ -11,7 +10,7 @@ using Cavra.Actors.Subjects;
 namespace Cavra.Actors.Application.Investigations;
 
 /// <summary>
-/// Writes an investigation's timeline as Markdown. A postmortem has more readers than its author, so the timeline omits private runs and
+/// Writes a ticket's timeline as Markdown. A postmortem has more readers than its author, so the timeline omits private runs and
 /// edits even for someone who may see them. Its only outputs are diffs and excerpts of plain reads.
 /// </summary>
 public sealed class TimelineWriter(
@@ -25,25 +24,27 @@ public sealed class TimelineWriter(
 
     private readonly PrivateEditReader _privateEdits = new(sessions);
 
-    public async Task<string> BuildMarkdownAsync(Actor actor, Investigation investigation, CancellationToken cancellationToken)
+    public async Task<string> BuildMarkdownAsync(Actor actor, TicketRecord ticket, CancellationToken cancellationToken)
     {
         var tenant = actor.Tenant;
         var now = time.GetUtcNow();
-        var filter = await finder.CreateFilterAsync(tenant, investigation, cancellationToken) with { Until = now, Limit = MaxRuns };
+        var filter = await finder.CreateFilterAsync(tenant, ticket, cancellationToken) with { Until = now, Limit = MaxRuns };
         var page = await finder.ListAsync(actor, filter, cancellationToken);
         var permissions = await access.LoadAsync(tenant, page.Items.Select(run => run.SessionId), cancellationToken);
         var shown = page.Items.RemoveAll(run => permissions.IsPrivate(run.SessionId));
         var omittedCount = page.Items.Length - shown.Length + await access.CountHiddenAsync(actor, sessions, filter, cancellationToken);
 
         var formatter = new TimelineFormatter(person => PersonNameFormatter.Format(person, names.GetNames(tenant).GetValueOrDefault(person)));
-        formatter.AddHeader(investigation, now, omittedCount, isCut: page.NextCursor is not null);
-        var notes = await comments.ListCommentsAsync(tenant, investigation.InvestigationId, RunComment.MaxPerSession, null, cancellationToken);
+        formatter.AddHeader(ticket, now, omittedCount, isCut: page.NextCursor is not null);
+        var notes = ticket.Investigation is { } investigation
+            ? (await comments.ListCommentsAsync(tenant, investigation.InvestigationId, RunComment.MaxPerSession, null, cancellationToken)).Items
+            : [];
         var outputs = new TimelineOutputReader(sessions);
         var entries = new List<TimelineEntry>();
         foreach (var listed in Enumerable.Reverse(shown))
             entries.Add(await LoadEntryAsync(listed, outputs, cancellationToken));
 
-        formatter.AddEvents(investigation, entries, notes.Items.Where(note => note.Text is not null));
+        formatter.AddEvents(ticket.Investigation, entries, notes.Where(note => note.Text is not null));
         foreach (var entry in entries.OrderBy(entry => TimelineEventBuilder.GetTime(entry.Run)))
             formatter.AddDetails(entry);
         return formatter.ToString();

@@ -52,6 +52,25 @@ public sealed class NotificationChannelEditor(
         return result;
     }
 
+    /// <summary>Replaces what a channel sends, and keeps where it sends it.</summary>
+    public async Task<EditResult<NotificationChannel>> PutFiltersAsync(NotificationChannel requested, ChangeAuthor author)
+    {
+        await _directory.RefreshAsync(CancellationToken.None);
+        if (!_directory.GetItems(author.Actor.Tenant).TryGetValue(requested.Name, out var existing))
+            return EditResult<NotificationChannel>.FromRefusal(ApiError.NotFound, "The channel was not found.");
+        try
+        {
+            var settings = await secrets.LoadAsync(existing, CancellationToken.None);
+            // Without a version, a concurrent change of the secrets would be reverted.
+            var pinned = author with { ExpectedVersion = author.ExpectedVersion ?? existing.Version };
+            return await PutChannelAsync(requested with { Type = existing.Type }, settings, pinned);
+        }
+        catch (SealedValueException e)
+        {
+            return EditResult<NotificationChannel>.FromRefusal(ApiError.CredentialStore, e.Message);
+        }
+    }
+
     /// <param name="pendingCount">The number of undelivered notifications, which the removal marks as failed.</param>
     public async Task<EditResult<NotificationChannel>> RemoveChannelAsync(string name, int pendingCount, ChangeAuthor author)
     {

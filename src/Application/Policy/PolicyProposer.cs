@@ -38,14 +38,29 @@ public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, Pol
         return await proposals.TryAddAsync(proposal, entry) ? proposal : null;
     }
 
+    /// <summary>Returns an open proposal with the warnings that apply to the people and inventory of today.</summary>
+    public async Task<PolicyProposal> RenewWarningsAsync(TenantId tenant, PolicyProposal proposal, CancellationToken cancellationToken)
+    {
+        var current = policy.GetForTenant(tenant);
+        if (proposal.State != ProposalState.Open || proposal.Replaces != current.Revision) return proposal;
+        // Lists omit the text.
+        var text = proposal.Data ?? (await proposals.FindAsync(tenant, proposal.ProposalId, cancellationToken))?.Data;
+        if (text is null || PolicyData.LoadAllowingWarnings(text, out _) is not { } proposed) return proposal;
+        var warnings = await access.FindWarningsAsync(tenant, current, proposed, cancellationToken);
+        return proposal with { Warnings = warnings.IsEmpty ? null : warnings };
+    }
+
     /// <summary>Describes a proposal for the audit log.</summary>
     internal static string DescribeChange(PolicyProposal proposal) =>
-        $"{proposal.Replaces[..12]} -> {proposal.Revision[..12]}{(proposal.Preset is { } preset ? ", preset " + preset : "")}";
+        $"{proposal.Reason} ({proposal.Replaces[..12]} -> {proposal.Revision[..12]}{(proposal.Preset is { } preset ? ", preset " + preset : "")})";
 
     /// <summary>Builds an open proposal without saving it.</summary>
     internal PolicyProposal BuildProposal(Actor actor, PolicyData proposed, PolicyData current, string reason)
     {
         var effects = PresetDescriber.DescribeChange(current, proposed);
+        // The built-in policy equals the strict preset, so additions to that preset switch nothing and delete no line.
+        var strictText = PresetSwitcher.FormatPolicy(PolicyPresetCatalog.Strict);
+        var extendsDefault = current.Revision == PolicyData.Default.Revision && proposed.Text.StartsWith(strictText, StringComparison.Ordinal);
         return new()
         {
             ProposalId = "pol-" + RandomNumberGenerator.GetHexString(12, lowercase: true),
@@ -55,10 +70,10 @@ public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, Pol
             ProposedAt = time.GetUtcNow(),
             Revision = proposed.Revision,
             Replaces = current.Revision,
-            Preset = proposed.Preset == current.Preset ? null : proposed.Preset,
+            Preset = proposed.Preset == current.Preset || extendsDefault ? null : proposed.Preset,
             Effects = effects.IsEmpty ? null : effects,
             Data = proposed.Text,
-            Former = current.Text,
+            Former = extendsDefault ? strictText : current.Text,
         };
     }
 }

@@ -7,7 +7,8 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.Application.Policy;
 
 /// <summary>Evaluates past runs against a candidate policy and the active one. It uses the thread pool, so grains must not call it.</summary>
-public sealed class PolicyTrialRunner(IPastSessionReader runs, PolicyDataProvider policy, RunAuthorizer access, TimeProvider time) : IDisposable
+public sealed class PolicyTrialRunner(
+    IPastSessionReader runs, PolicyDataProvider policy, RunAuthorizer access, AccessMapProvider maps, TimeProvider time) : IDisposable
 {
     private const int MaxSessions = 200_000;
     private const int PageSize = 1_000;
@@ -32,7 +33,11 @@ public sealed class PolicyTrialRunner(IPastSessionReader runs, PolicyDataProvide
         await _trialLock.WaitAsync(cancellationToken);
         try
         {
-            var trial = new PolicyTrialComparer(policy.GetForTenant(actor.Tenant), candidate);
+            var trial = new PolicyTrialComparer(policy.GetForTenant(actor.Tenant), candidate)
+            {
+                ActiveAccess = await maps.GetMapAsync(actor.Tenant),
+                CandidateAccess = await maps.BuildMapAsync(actor.Tenant, candidate),
+            };
             return trial.BuildReport(start, isComplete: await EvaluateSessionsAsync(trial, actor, start, cancellationToken));
         }
         finally

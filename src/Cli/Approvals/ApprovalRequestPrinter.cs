@@ -72,6 +72,7 @@ internal static partial class ApprovalRequestPrinter
         PrintUndoneCommands(printer, approval);
         foreach (var objection in RunRecordPrinter.FormatObjections(approval.Recap, printer.Names))
             printer.PrintWrapped($"objection: {objection}", "  ");
+        if (approval.Recap.RetryReason is { Length: > 0 } retryReason) printer.PrintWrapped($"asked again: {retryReason}", "  ");
         if (approval.Origin.EmergencyLogin is { Length: > 0 } login) printer.PrintLine($"  warning: started with emergency login {login}");
         StepDetailsPrinter.PrintUndoWarnings(printer, approval.RunbookId, approval.Steps.SelectMany(step => step.Fields));
         if (approval.Origin.Reason is { Length: > 0 } reason)

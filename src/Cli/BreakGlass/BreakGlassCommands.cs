@@ -19,6 +19,7 @@ internal static class BreakGlassCommands
         {
             CreateRequestCommand(context),
             CreateConfirmCommand(context),
+            CreateDeclineCommand(context),
             CreateReviewCommand(context),
             CreateListCommand(context),
             EmergencyLoginCommand.Create(context),
@@ -46,6 +47,14 @@ internal static class BreakGlassCommands
         var command = new Command("confirm", "Confirm another admin's request and activate emergency access") { id };
         return command.WithApiHandler(context, "admin2", async call =>
             PrintBreakGlassRequest(call, await call.Client.BreakGlass[call.GetValue(id)].Confirm.PostAsync(call.CancellationToken)));
+    }
+
+    private static Command CreateDeclineCommand(CliContext context)
+    {
+        var id = CreateIdArgument();
+        var command = new Command("decline", "Withdraw or reject a request that is not confirmed yet") { id };
+        return command.WithApiHandler(context, "admin", async call =>
+            PrintBreakGlassRequest(call, await call.Client.BreakGlass[call.GetValue(id)].Decline.PostAsync(call.CancellationToken)));
     }
 
     private static Command CreateReviewCommand(CliContext context)
@@ -94,6 +103,7 @@ internal static class BreakGlassCommands
             ("ticket", request.TicketId),
             ("requested by", request.RequestedBy),
             ("confirmed by", request.ConfirmedBy),
+            ("declined by", request.DeclinedBy),
             ("until", request.ExpiresAt.ToLocalTimeText()),
             ("review due", request.ReviewDueAt.ToLocalTimeText()));
         return ExitCodes.Ok;

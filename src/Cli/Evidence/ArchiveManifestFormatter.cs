@@ -14,9 +14,9 @@ internal static class ArchiveManifestFormatter
     {
         if (archive.OnlyChanges)
             return "; changes only";
-        if (archive is not { Investigation: { } investigation, HiddenRuns: { } hidden })
+        if ((archive.Investigation?.TicketId ?? archive.TicketId) is not { } ticket || archive.HiddenRuns is not { } hidden)
             return "";
-        var coverage = $"; complete for {investigation.TicketId} until {FormatTimestamp(archive.Until)} UTC";
+        var coverage = $"; complete for {ticket} until {FormatTimestamp(archive.Until)} UTC";
         return hidden == 0 ? coverage : $"{coverage}, except for {hidden} that {archive.CreatedBy} may not see";
     }
 

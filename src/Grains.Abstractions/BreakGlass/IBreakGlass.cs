@@ -11,7 +11,7 @@ namespace Cavra.Actors.BreakGlass;
 /// A grant never overrides a policy <c>deny</c> and never lets the requester approve their own session. An auditor must review each grant
 /// before the next one can be opened.
 /// </remarks>
-[Alias("cavra.IBreakGlass"), Version(3)]
+[Alias("cavra.IBreakGlass"), Version(4)]
 public interface IBreakGlass : IGrainWithStringKey
 {
     /// <summary>Requests a grant as the first admin. If a grant with this ID already exists, returns that grant.</summary>
@@ -21,6 +21,10 @@ public interface IBreakGlass : IGrainWithStringKey
     /// <summary>Activates a grant with a second admin's confirmation. Repeating the call as the same admin has no effect.</summary>
     [Alias("Confirm")]
     Task<BreakGlassReply> ConfirmGrantAsync(Actor actor, string id, string? traceId);
+
+    /// <summary>Withdraws or rejects a request that is not confirmed yet. Repeating the call has no effect.</summary>
+    [Alias("Decline")]
+    Task<BreakGlassReply> DeclineGrantAsync(Actor actor, string id, string? traceId);
 
     /// <summary>
     /// Closes a grant with a review by an auditor, who must not be one of the two admins. Repeating the same review has no effect.

@@ -50,6 +50,12 @@ internal sealed partial class BreakGlassGrain(
         return await ExecuteCommandAsync(id, now => new BreakGlassCommand.Confirm(id, actor, now), actor, "break_glass.confirm", traceId);
     }
 
+    public async Task<BreakGlassReply> DeclineGrantAsync(Actor actor, string id, string? traceId)
+    {
+        await EnsureLoadedAsync(id);
+        return await ExecuteCommandAsync(id, now => new BreakGlassCommand.Decline(id, actor, now), actor, "break_glass.decline", traceId);
+    }
+
     public async Task<BreakGlassReply> ReviewGrantAsync(Actor actor, string id, string notes, string? traceId)
     {
         await EnsureLoadedAsync(id);

@@ -80,6 +80,7 @@ internal sealed class SlackMessageBuilder(SlackApproverFinder approvers, IPerson
         if (item.State == ApprovalState.Approved) layout.AddText(request.Run.Recap?.Result);
         foreach (var vote in item.Votes) layout.AddText(DescribeVote(request, vote));
         foreach (var objection in item.Recap!.Objections.AsSpan()) layout.AddText($"Earlier, {objection.Describe(FormatName(request, objection.By))}");
+        if (item.Recap.RetryReason is { } retryReason) layout.AddText($"Asked again: “{retryReason}”");
         layout.AddText(item.RestoreWarning);
         layout.AddText(item.RequesterProblem);
         var ticket = item.TicketId.StartsWith(GeneratedTicket.Prefix, StringComparison.Ordinal) ? "" : $" for {item.TicketId}";

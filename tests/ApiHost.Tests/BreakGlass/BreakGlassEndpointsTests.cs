@@ -9,6 +9,21 @@ public sealed class BreakGlassEndpointsTests(ApiFixture fixture)
     private static readonly string[] ResponseFields = ["break_glass_id", "state", "ticket_id", "requested_by", "confirmed_by", "expires_at", "review_due_at"];
 
     [Fact]
+    public async Task Decline_EndsOnlyARequestThatIsNotConfirmed()
+    {
+        var tenant = fixture.CreateTenant();
+        var second = tenant.CreateClient("adam", "admin");
+        var declined = (await tenant.Admin.PostAsync(BasePath, new { ticket_id = "INC-1", reason = "r" }))["break_glass_id"].GetString();
+
+        (await second.PostAsync($"{BasePath}/{declined}/decline", new { }))["declined_by"].GetString().ShouldBe("adam");
+
+        (await second.PostAsync($"{BasePath}/{declined}/confirm", new { })).ShouldBeProblem(409, "break_glass_over");
+        var active = (await tenant.Admin.PostAsync(BasePath, new { ticket_id = "INC-1", reason = "r" }))["break_glass_id"].GetString();
+        (await second.PostAsync($"{BasePath}/{active}/confirm", new { })).Status.ShouldBe(200);
+        (await tenant.Admin.PostAsync($"{BasePath}/{active}/decline", new { })).ShouldBeProblem(409, "already_confirmed");
+    }
+
+    [Fact]
     public async Task BreakGlass_Lifecycle_RequiresTwoAdminsAndReviewBeforeNextGrant()
     {
         var tenant = fixture.CreateTenant();

@@ -49,6 +49,25 @@ public sealed class TicketRecordTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task TicketWithOnlyARunbookRun_HasRunsATimelineAndEvidence()
+    {
+        const string Query = "?ticket_id=acme%2Fshop%2312";
+        await using var site = await TicketScenario.CreateAsync(fixture);
+        await site.Tenant.SaveHarmlessRunbookAsync();
+        var run = await site.Tenant.StartSessionAsync("rb-harmless", "acme/shop#12");
+        await site.Tenant.Operator.WaitForStateAsync(run, "completed");
+        await site.ReadAsync("uptime");
+
+        var (manifest, _) = await DownloadAsync(site.Tenant.Operator, "tickets/evidence" + Query);
+
+        manifest.TicketId.ShouldBe("acme/shop#12");
+        manifest.Runs.ShouldHaveSingleItem().SessionId.ShouldBe(run);
+        (await TwoTeams.ListAsync(site.Tenant.Viewer, "tickets/runs" + Query, "session_id")).ShouldBe([$"{run}"]);
+        (await site.Tenant.Viewer.GetAsync("/api/v1/tickets/timeline" + Query)).Text.ShouldContain($"## Run {run}");
+        (await site.Tenant.Viewer.GetAsync("/api/v1/tickets/runs?ticket_id=other")).ShouldBeProblem(404, "not_found");
+    }
+
+    [Fact]
     public async Task ChangeWithTheProbesMarker_StaysInTheRecord()
     {
         await using var site = await TicketScenario.CreateAsync(fixture);

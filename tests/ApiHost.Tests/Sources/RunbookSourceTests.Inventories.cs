@@ -31,7 +31,7 @@ public sealed partial class RunbookSourceTests
         await tenant.Admin.PutAsync("/api/v1/hosts/web-1", new { address = "192.0.2.1", user = "deploy", environment = "dev", login_profile = true });
         await _git.CommitAndPushAsync(
             ("runbooks/disk.yaml", BuildRunbookYaml("rb-disk", "one")), ("hosts.json", (await tenant.Viewer.GetAsync("/api/v1/hosts")).Text));
-        (await AddAndSyncSourceAsync(tenant, new { url = _git.Url, path = "runbooks", inventory = "hosts.json" })).Text.ShouldContain("--adopt");
+        (await AddAndSyncSourceAsync(tenant, new { url = _git.Url, path = "runbooks", inventory = "hosts.json" })).Text.ShouldContain("take over existing hosts");
 
         await AddAndSyncSourceAsync(tenant, new { url = _git.Url, path = "runbooks", inventory = "hosts.json", adopt = true });
 

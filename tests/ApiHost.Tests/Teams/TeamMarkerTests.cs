@@ -26,6 +26,9 @@ public sealed class TeamMarkerTests(ApiFixture fixture)
         ["/api/v1/host-results"] = "?host=pay-1&host=lb-1",
         ["/api/v1/host-selection"] = "?selector=all&environment=prod",
         ["/api/v1/investigations"] = "?implicit=true",
+        ["/api/v1/tickets/runs"] = "?ticket_id=" + MarkedTeam.Ticket,
+        ["/api/v1/tickets/timeline"] = "?ticket_id=" + MarkedTeam.Ticket,
+        ["/api/v1/tickets/evidence"] = "?ticket_id=" + MarkedTeam.Ticket,
         ["/api/v1/approvals"] = "?state=all",
         ["/api/v1/access-explanation"] = "?target=pay-1&runbook=rb-pay-edit",
     };
@@ -60,6 +63,7 @@ public sealed class TeamMarkerTests(ApiFixture fixture)
             "executions", "executions/{id}/events", "executions/{id}/steps/{step}/output", "executions/{id}/files/{sha256}", "approvals",
             "executions/{id}/evidence", "evidence/archive", "investigations/{id}/draft", "investigations/{id}/runs",
             "investigations/{id}/timeline", "hosts/{id}/history", "account-requests", "schedules", "hooks",
+            "tickets/runs", "tickets/timeline", "tickets/evidence",
         ];
         expected.Select(path => "GET /api/v1/" + path).Except(shown).ShouldBeEmpty();
         // The second round of reads comes after the outsider has joined the investigation.

@@ -10,7 +10,7 @@ internal static class TeamRouteRules
         hosts host-selection host-results kube-clusters databases clouds credentials/leases credentials/{id}/usage credentials/{id}/removal
         workers workers/{id} workers/{id}/drain workers/{id}/drain/keep workers/{id}/undrain workers/{id}/unregister worker-history
         evidence evidence/archive evidence/controls break-glass break-glass/{id} notifications notifications/{id}/resend policy/trials
-        grants grants/{id} grants/{id}/revoke executions/undo executions/undo/preview
+        grants grants/{id} grants/{id}/revoke executions/undo executions/undo/preview tickets/runs tickets/timeline tickets/evidence
         """;
 
     // The planner checks the request, or the route calls other routes.
@@ -20,7 +20,7 @@ internal static class TeamRouteRules
     private const string Privileged = """
         audit audit/csv break-glass/{id}/review break-glass/{id}/confirm hosts/import runbook-proposals/{id}/accept runbook-proposals/{id}/decline
         target-proposals target-proposals/{id} target-proposals/{id}/accept target-proposals/{id}/decline admin/backout admin/dashboard
-        retention retention/plan retention/holds retention/holds/{id}
+        retention retention/plan retention/holds retention/holds/{id} break-glass/{id}/decline
         users users/{id}/edit users/{id}/disable users/{id}/enable users/{id}/reset users/{id}/confirm users/{id}/link users/{id}/invitation
         user-proposals user-proposals/{id} user-proposals/{id}/accept user-proposals/{id}/decline user-recoveries users/{id}/removal
         """;

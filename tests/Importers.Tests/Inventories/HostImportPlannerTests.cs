@@ -92,7 +92,7 @@ public sealed class HostImportPlannerTests
         const string Csv = "name,address\nweb-1,a\nweb-2,a";
 
         CreatePlan(inventory, Csv, Options with { Source = "other" }).Problems.ShouldMentionEach(
-            "Line 2 ... web-1 ... cmdb ... --adopt", "Line 3 ... web-2 ... manually ... --adopt");
+            "Line 2 ... web-1 ... cmdb ... take over", "Line 3 ... web-2 ... manually ... take over");
         CreatePlan(inventory, Csv, Options with { Source = "other", Adopt = true }).Changed.Length.ShouldBe(2);
     }
 

@@ -26,6 +26,12 @@ internal sealed class BreakGlassEndpoints(
         var group = routes.MapGroup("/api/v1/break-glass").RequireAuthorization(AccessPolicies.Read);
         MapQueryEndpoints(group);
         MapCommandEndpoints(group);
+        group.MapTypedPost("/{id}/decline", DeclineRequestAsync, new RouteDoc("Withdraw or reject a break-glass request that is not confirmed yet")
+        {
+            Body = RequestBodyDoc.Empty,
+            BodyExample = "{}",
+            ErrorCodes = [ApiError.AlreadyConfirmed],
+        }).RequireAuthorization(AccessPolicies.Admin);
     }
 
     private void MapQueryEndpoints(IEndpointRouteBuilder group)
@@ -145,6 +151,17 @@ internal sealed class BreakGlassEndpoints(
         if (body is null) return;
         await ExecuteIdempotentlyAsync(
             context, body, StatusCodes.Status200OK, (grain, actor, traceId, _) => grain.ConfirmGrantAsync(actor, GetRouteId(context), traceId));
+    }
+
+    private async Task<ApiResult<BreakGlassItem>> DeclineRequestAsync(HttpContext context)
+    {
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
+        if (body is null || !await body.ValidateOrWriteProblemAsync(context)) return ApiResult<BreakGlassItem>.ProblemWritten;
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        var reply = await grains.GetGrain<IBreakGlass>(actor.Tenant.Value)
+            .DeclineGrantAsync(actor, GetRouteId(context), RequestTrace.GetOrCreate(context).TraceId);
+        if (reply.Refusal is { } refusal) return refusal;
+        return reply.Item!;
     }
 
     private async Task ReviewRequestAsync(HttpContext context)

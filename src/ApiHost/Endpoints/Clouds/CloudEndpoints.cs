@@ -22,6 +22,8 @@ internal sealed class CloudEndpoints(
     IRegistryDirectory<InventoryCloud> directory, CloudEditor editor, EnvironmentAuthorizer scope, CreateSessionHandler sessions,
     AccessMapProvider access)
 {
+    private const string UntestedLoginCommand = "echo 'The login was not tested, because this cloud has no check command.'";
+
     private static readonly TargetRouteOptions<InventoryCloud> Routes = new("/api/v1/clouds", "cloud", "CloudRequest")
     {
         BodyExample = """{"environment":"dev","provider":"aws","write_role":"arn:aws:iam::111122223333:role/cavra-write"}""",
@@ -48,7 +50,7 @@ internal sealed class CloudEndpoints(
     private static AdHocCommand CreateCheck(InventoryCloud cloud)
     {
         // Without a check command, any proven read lets the worker look for the programs and parse the credential.
-        var read = new AdHocCommand(cloud.CheckCommand ?? "cat /dev/null")
+        var read = new AdHocCommand(cloud.CheckCommand ?? UntestedLoginCommand)
         {
             Target = new TargetReference(InventoryCloud.KindName, cloud.Name).ToString(),
         };
@@ -73,7 +75,8 @@ internal sealed class CloudEndpoints(
             Command = CreateCheck(cloud),
             ApproveOnce = true,
         };
-        var origin = CreateSessionHandler.CreateOrigin(request.Actor, $"Check the programs and logins of the cloud {cloud.Name}");
+        var subject = cloud.CheckCommand is null ? "programs, but not the logins," : "programs and logins";
+        var origin = CreateSessionHandler.CreateOrigin(request.Actor, $"Check the {subject} of the cloud {cloud.Name}");
         return await sessions.StartOrReplayAsync(context, new SessionStartRequest(request) { Origin = origin }, null);
     }
 }

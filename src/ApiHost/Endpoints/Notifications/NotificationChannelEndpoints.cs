@@ -27,7 +27,11 @@ internal sealed class NotificationChannelEndpoints(
         group.MapPut("/{id}", PutChannelAsync, new RouteDoc("Create or replace a notification channel")
         {
             ResponseType = typeof(NotificationConnectorView),
-            Body = new("NotificationChannelRequest", static body => ChannelRequestReader.Read("", body)),
+            Body = new("NotificationChannelRequest", static body =>
+            {
+                ChannelRequestReader.Read("", body);
+                ReadKeepSettings(body);
+            }),
             BodyExample = """{"type":"slack","url":"https://hooks.slack.example/services/T0/B0/example","environments":["prod"]}""",
             ErrorCodes =
                 [ApiError.VersionConflict, ApiError.ChannelsFull, ApiError.ChannelConfigured, ApiError.CredentialStore],
@@ -75,13 +79,20 @@ internal sealed class NotificationChannelEndpoints(
         if (body is null) return;
         var name = NamedResourceHelper.GetResourceName(context);
         var (channel, settings, version) = ChannelRequestReader.Read(name, body, directory.GetItems(GetTenant(context)).GetValueOrDefault(name));
+        var keepsSettings = ReadKeepSettings(body);
+        if (keepsSettings && (settings.Count > 0 || channel.Type.Length > 0))
+            body.Fail("keep_settings", "cannot be combined with a type, secrets or settings");
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
         var warnings = await FindUnmatchedFiltersAsync(GetTenant(context), channel.Filter);
         var counts = await CountDeliveriesAsync(context);
+        var author = NamedResourceHelper.GetAuthor(context, version);
+        var result = keepsSettings ? await editor.PutFiltersAsync(channel, author) : await editor.PutChannelAsync(channel, settings, author);
         await NamedResourceHelper.WriteEditResultAsync(
-            context, await editor.PutChannelAsync(channel, settings, NamedResourceHelper.GetAuthor(context, version)),
-            saved => NotificationConnectorView.Create(directory.Describe(saved), counts) with { Warnings = warnings });
+            context, result, saved => NotificationConnectorView.Create(directory.Describe(saved), counts) with { Warnings = warnings });
     }
+
+    private static bool ReadKeepSettings(JsonBody body) =>
+        body.Flag("keep_settings", "Whether to keep the type, secrets and settings of an existing channel (default: false)") ?? false;
 
     private async Task DeleteChannelAsync(HttpContext context)
     {

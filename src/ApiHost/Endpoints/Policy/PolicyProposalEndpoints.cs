@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Policy;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Proposals;
@@ -12,7 +13,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
 /// <summary>The endpoints for policy proposals. One admin proposes a policy change, and another admin accepts or declines it.</summary>
-internal sealed class PolicyProposalEndpoints(IProposalStore<PolicyProposal> store, PolicyProposalService service)
+internal sealed class PolicyProposalEndpoints(IProposalStore<PolicyProposal> store, PolicyProposalService service, PolicyProposer proposer)
     : ProposalEndpointsBase<PolicyProposal>(store, service)
 {
     private readonly PolicyProposalService _service = service;
@@ -49,6 +50,14 @@ internal sealed class PolicyProposalEndpoints(IProposalStore<PolicyProposal> sto
     }
 
     protected override PolicyProposal ToWriteResponse(PolicyProposal proposal) => proposal with { Data = null, Former = null };
+
+    protected override async ValueTask<ImmutableArray<PolicyProposal>> FilterAsync(Actor actor, ImmutableArray<PolicyProposal> proposals)
+    {
+        var renewed = ImmutableArray.CreateBuilder<PolicyProposal>();
+        foreach (var proposal in proposals)
+            renewed.Add(await proposer.RenewWarningsAsync(actor.Tenant, proposal, CancellationToken.None));
+        return renewed.ToImmutable();
+    }
 
     private static (string Data, string Reason) ReadProposalRequest(JsonBody body) => (
         body.ReadString("data", "The policy, in YAML", PolicyData.MaxBytes, required: true) ?? "",

@@ -8,6 +8,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 
@@ -48,6 +49,7 @@ internal sealed class ScheduleOutlookBuilder(IGrainFactory grains, INotification
             ApprovalChannels = approvalChannels,
             FailureChannels = failureChannels,
             Problem = reply.Problems.FirstOrDefault()?.Detail,
+            NeedsTicket = reply.Problems.Any(problem => problem.Code == ApiError.TicketRequired),
             NextCommand = needsChannel ? $"cavra notification channel add {FindUnusedName(all)}" : null,
         };
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Domain.Sources;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
 
@@ -55,6 +56,7 @@ internal static class RunbookSourceRequestReader
             Policy = body.ReadName(
                 "policy", "The path of the tenant's policy file in the repository. An admin must accept each change", MaxPathLength),
         };
+        source = source with { HostKeys = [.. source.HostKeys.Select(NormalizeHostKey)] };
         var version = body.ReadExpectedVersion();
         if (name.Length > 0 && !RunbookSource.IsValidName(name))
             body.Fail("name",
@@ -66,12 +68,15 @@ internal static class RunbookSourceRequestReader
         if (source.Inventory is { } inventory && !RepositoryAddress.IsValidFolderPath(inventory)) body.Fail("inventory", InvalidFilePathMessage);
         if (source.Policy is { } policy && !RepositoryAddress.IsValidFolderPath(policy)) body.Fail("policy", InvalidFilePathMessage);
         if (source.HostKeys.Any(key => !IsValidHostKey(key)))
-            body.Fail("host_keys", "must each have the format TYPE BASE64, as printed by ssh-keyscan but without the hostname");
+            body.Fail("host_keys", "must each have the format TYPE BASE64, or be a line that ssh-keyscan prints");
         if (address is { IsSsh: true } && source.HostKeys.IsEmpty)
             body.Fail("host_keys",
                 $"are required for SSH. Run `ssh-keyscan {address.Host}` and compare the keys with those that the Git server's owner publishes");
         return (source with { Signers = string.IsNullOrWhiteSpace(source.Signers) ? null : source.Signers }, version);
     }
+
+    /// <summary>Removes the host name and the comment from a line of <c>ssh-keyscan</c> or of a public key file.</summary>
+    private static string NormalizeHostKey(string line) => SshPublicKeyParser.Parse(line, out var key) is null ? key : line;
 
     private static bool IsValidHostKey(string key) => key.Split(' ') is [var type, var value]
         && type.Length > 0 && type.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '@' or '.')

@@ -70,7 +70,7 @@ internal sealed class AccessExplanationEndpoints(AccessMapProvider maps, IUserRo
         return new AccessExplanation(user.Subject, user.Roles, [.. decisions]);
     }
 
-    private static AccessDecision Decide(AccessMap map, Actor user, AccessPermission action, AccessScope scope, string? role)
+    internal static AccessDecision Decide(AccessMap map, Actor user, AccessPermission action, AccessScope scope, string? role)
     {
         var grant = map.GetGrant(action, scope);
         ImmutableArray<string> entries = grant.IsOpen ? [] : [.. map.ListEntries(grant.Entries).Select(entry => entry.Id)];

@@ -11,6 +11,7 @@ internal static class TeamEndpointExtensions
     {
         routes.GetOrCreateEndpoints<AccessEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<AccessExplanationEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<HostAccessEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<TargetProposalEndpoints>().Map(routes);
     }
 }

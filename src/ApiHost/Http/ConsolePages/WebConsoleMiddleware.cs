@@ -26,6 +26,7 @@ internal sealed class WebConsoleMiddleware(RequestDelegate next, ConsoleAssetSto
         "",
         "executions",
         "investigations",
+        "tickets",
         "approvals",
         "workers",
         "runbooks",

@@ -156,6 +156,9 @@ public sealed record ApprovalRequest
     /// <summary>How long the covered steps can run.</summary>
     [Id(520), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? TimeLimit { get; init; }
 
+    /// <summary>The reason that was given for asking again after a rejection.</summary>
+    [Id(1470), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? RetryReason { get; init; }
+
     /// <summary>
     /// Returns true if the approval is valid on the given worker. Automatic approvals are valid on every worker because policy would reach
     /// the same decision.

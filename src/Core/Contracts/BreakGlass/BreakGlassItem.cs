@@ -90,6 +90,9 @@ public sealed record BreakGlassItem
     /// <summary>Whether this is an emergency login that root issued for the person in <c>requested_by</c> (additive).</summary>
     [Id(420), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsLogin { get; init; }
 
+    /// <summary>The admin who withdrew or rejected the request before it was confirmed. Its state is then <c>expired</c> (additive).</summary>
+    [Id(1470), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? DeclinedBy { get; init; }
+
     /// <summary>Whether the grant was activated and has not been reviewed yet.</summary>
     [JsonIgnore]
     public bool IsAwaitingReview => ConfirmedAt is not null && State is BreakGlassState.Active or BreakGlassState.Expired && ReviewedAt is null;

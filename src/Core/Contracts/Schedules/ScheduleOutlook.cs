@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Sessions;
 
@@ -30,4 +31,7 @@ public sealed record ScheduleOutlook
 
     /// <summary>How long the steps can run, such as <c>5m per step</c>; null if no plan can be built.</summary>
     [Id(520)] public string? TimeLimit { get; init; }
+
+    /// <summary>Whether the runs are denied until the schedule has a ticket (additive).</summary>
+    [Id(1470), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool NeedsTicket { get; init; }
 }

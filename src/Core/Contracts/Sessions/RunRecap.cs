@@ -4,7 +4,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>The account of a run or an approval request that every client shows. A list of runs has only the outcome, label and cause.</summary>
+/// <summary>The account of a run or an approval request that every client shows. Lists have only the headline, outcome, label and cause.</summary>
 [GenerateSerializer, Alias("cavra.run-recap"), Immutable]
 public sealed record RunRecap
 {
@@ -46,6 +46,9 @@ public sealed record RunRecap
 
     /// <summary>The actions of the steps that only control services. Present only in approvals (additive).</summary>
     [Id(961), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<ServiceAction> Services { get; init; }
+
+    /// <summary>The reason that was given for asking again after a rejection (additive).</summary>
+    [Id(1470), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? RetryReason { get; init; }
 
     public RunRecap WithOutcome(RunOutcome outcome, string? result = null)
     {

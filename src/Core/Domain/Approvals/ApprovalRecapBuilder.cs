@@ -20,6 +20,7 @@ public static class ApprovalRecapBuilder
             RequestParts = parts,
             Effect = DescribeEffect(approval.Request),
             EffectLabel = LabelEffect(approval.Request),
+            RetryReason = approval.Request.RetryReason,
         };
     }
 

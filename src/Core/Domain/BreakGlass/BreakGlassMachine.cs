@@ -15,6 +15,9 @@ internal abstract record BreakGlassCommand(string Id, DateTimeOffset Now)
 
     public sealed record Confirm(string Id, Actor Actor, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
 
+    /// <summary>Withdraws or rejects a request that is not confirmed yet.</summary>
+    public sealed record Decline(string Id, Actor Actor, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
+
     public sealed record Review(string Id, Actor Actor, string Notes, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
 
     /// <summary>Declares an emergency change that the on-call engineer makes without approval.</summary>
@@ -46,6 +49,7 @@ internal enum BreakGlassChange
     Declared,
     Withdrawn,
     LoginIssued,
+    Declined,
 }
 
 /// <summary>The result of a break-glass command: the updated item and the kind of change, no change, or a refusal.</summary>
@@ -75,6 +79,7 @@ internal static class BreakGlassMachine
             BreakGlassCommand.Tick tick => item is null ? default : HandleTick(items[tick.Id], tick.Now),
             _ when item is null => CreateRefusal(ApiError.NotFound, "Break-glass request not found."),
             BreakGlassCommand.Confirm confirm => HandleConfirm(items, item, confirm),
+            BreakGlassCommand.Decline decline => HandleDecline(item, decline),
             BreakGlassCommand.Review review => HandleReview(item, review),
             BreakGlassCommand.End end => item.State is BreakGlassState.Requested or BreakGlassState.Active
                 ? new(item with { State = BreakGlassState.Expired, ExpiresAt = end.Now }, BreakGlassChange.Expired)
@@ -168,6 +173,8 @@ internal static class BreakGlassMachine
                 return new(item, null);
             case BreakGlassState.Active:
                 return CreateRefusal(ApiError.AlreadyConfirmed, $"{item.ConfirmedBy} has already confirmed this break-glass request.");
+            case BreakGlassState.Expired when item.DeclinedBy is not null:
+                return CreateRefusal(ApiError.BreakGlassOver, $"{item.DeclinedBy} has declined this break-glass request. Create a new one.");
             case BreakGlassState.Expired or BreakGlassState.Reviewed:
                 return CreateRefusal(ApiError.BreakGlassOver, "This break-glass request has expired. Create a new one.");
         }
@@ -186,6 +193,15 @@ internal static class BreakGlassMachine
             ReviewDueAt = confirm.Now + ReviewPeriod,
         };
         return new(active, BreakGlassChange.Activated);
+    }
+
+    private static BreakGlassDecision HandleDecline(BreakGlassItem item, BreakGlassCommand.Decline decline)
+    {
+        if (item.ConfirmedAt is not null)
+            return CreateRefusal(ApiError.AlreadyConfirmed, "This break-glass request was already confirmed. An auditor's review ends it.");
+        if (item.State != BreakGlassState.Requested) return new(item, null);
+        var declined = item with { State = BreakGlassState.Expired, ExpiresAt = decline.Now, DeclinedBy = decline.Actor.Subject };
+        return new(declined, BreakGlassChange.Declined);
     }
 
     private static BreakGlassDecision HandleReview(BreakGlassItem item, BreakGlassCommand.Review review)

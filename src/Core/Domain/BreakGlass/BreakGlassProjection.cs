@@ -26,6 +26,7 @@ internal static class BreakGlassProjection
         BreakGlassChange.Requested => "request",
         BreakGlassChange.Activated => "confirm",
         BreakGlassChange.LoginIssued => "login",
+        BreakGlassChange.Declined => "decline",
         BreakGlassChange.Expired => "expire",
         BreakGlassChange.ReviewOverdue => "review_due",
         _ => "review",
@@ -43,7 +44,7 @@ internal static class BreakGlassProjection
 
     public static IReadOnlyList<OutboxRow> BuildOutboxRows(BreakGlassItem item, BreakGlassChange change)
     {
-        if (item.State == BreakGlassState.Reviewed || (change == BreakGlassChange.Expired && !item.IsAwaitingReview))
+        if (item.State == BreakGlassState.Reviewed || (change is BreakGlassChange.Expired or BreakGlassChange.Declined && !item.IsAwaitingReview))
             return [CreateRow(NotificationEventTypes.IncidentResolved, item) with { Resolves = IncidentEventTypes, IsAnnouncement = item.IsLogin }];
         if (change == BreakGlassChange.LoginIssued) return [CreateRow(NotificationEventTypes.EmergencyLogin, item) with { IsAnnouncement = true }];
         var type = change switch

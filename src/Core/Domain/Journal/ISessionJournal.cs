@@ -105,6 +105,9 @@ public sealed record SessionRow
 
     public RunOutcome? Outcome { get; init; }
 
+    /// <summary>The title of the request for all of a typed command's changes, if it differs from the command.</summary>
+    public string? Headline { get; init; }
+
     /// <summary>The session's earliest deadline. Recovery reactivates sessions whose deadline has passed.</summary>
     public DateTimeOffset? DeadlineAt { get; init; }
     public bool IsActive => State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled);

@@ -77,7 +77,7 @@ public sealed class HostImportPlanner
         if (existing is not null && existing.Source != _options.Source && !_options.Adopt)
         {
             var owner = existing.Source is { } source ? $"belongs to the source {source}" : "was added manually";
-            AddProblem(listed, $"{owner}. To let this import manage the host, use --adopt. Otherwise, remove the host from the file.");
+            AddProblem(listed, $"{owner}. Let this import take over existing hosts, or remove the host from the file.");
             return;
         }
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Sessions;
@@ -27,6 +28,12 @@ public sealed class PolicyTrialComparer(PolicyData activePolicy, PolicyData cand
     private int _sessionCount;
     private int _unknownCount;
 
+    /// <summary>The active policy's access list, applied to the current inventory.</summary>
+    public AccessMap ActiveAccess { get; init; } = AccessMap.Open;
+
+    /// <summary>The candidate policy's access list, applied to the current inventory.</summary>
+    public AccessMap CandidateAccess { get; init; } = AccessMap.Open;
+
     /// <summary>Whether the trial reached its cost limit and left out later runs.</summary>
     public bool IsTruncated { get; private set; }
 
@@ -37,7 +44,9 @@ public sealed class PolicyTrialComparer(PolicyData activePolicy, PolicyData cand
         if (IsTruncated)
             return;
         _sessionCount++;
-        if (_active.EvaluateSession(run, plan) is not { } before || _candidate.EvaluateSession(run, plan) is not { } after)
+        var before = TrialAccessChecker.Apply(_active.EvaluateSession(run, plan), ActiveAccess, run, plan);
+        var after = TrialAccessChecker.Apply(_candidate.EvaluateSession(run, plan), CandidateAccess, run, plan);
+        if (before is null || after is null)
         {
             _unknownCount++;
             return;

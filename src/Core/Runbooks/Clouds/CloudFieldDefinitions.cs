@@ -40,6 +40,25 @@ public static partial class CloudFieldDefinitions
         ],
     };
 
+    /// <summary>
+    /// An edit repeats the values that the earlier provider and variables had set. Returns the cloud with those replaced by the current defaults.
+    /// </summary>
+    public static InventoryCloud RenewDefaults(InventoryCloud before, InventoryCloud edited)
+    {
+        var former = CreateDefaults(before);
+        var current = CreateDefaults(edited);
+        if (current.Endpoints.IsEmpty) return edited;
+        if (edited.Endpoints.SequenceEqual(former.Endpoints) && before.Endpoints.SequenceEqual(former.Endpoints))
+            edited = edited with { Endpoints = current.Endpoints };
+        if (edited.Programs.SequenceEqual(former.Programs) && before.Programs.SequenceEqual(former.Programs))
+            edited = edited with { Programs = current.Programs };
+        var hasDefaultCheck = edited.CheckCommand == former.CheckCommand && before.CheckCommand == former.CheckCommand;
+        return hasDefaultCheck ? edited with { CheckCommand = current.CheckCommand } : edited;
+    }
+
+    private static InventoryCloud CreateDefaults(InventoryCloud cloud) =>
+        WithVariables(WithProvider(Schema.CreateDefault(cloud.Name), cloud.Provider), cloud.Variables);
+
     private static TargetField<InventoryCloud>[] ListAccessFields() =>
     [
         new(

@@ -42,12 +42,15 @@ public sealed record ArchiveManifest
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool OnlyChanges { get; init; }
 
     /// <summary>
-    /// The number of the investigation's runs that are left out because the requester may not see them. It is null for a time range, and in
+    /// The number of the ticket's runs that are left out because the requester may not see them. It is null for a time range, and in
     /// archives of earlier releases, which have only an investigation's own commands.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? HiddenRuns { get; init; }
 
-    /// <summary>The investigation that all the runs belong to, or null if the archive covers a time range.</summary>
+    /// <summary>The ticket that all the runs belong to, if the archive covers a ticket and not an investigation.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? TicketId { get; init; }
+
+    /// <summary>The investigation that all the runs belong to, or null if the archive covers a ticket or a time range.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public Investigation? Investigation { get; init; }
 
     /// <summary>The comments posted in the investigation.</summary>

@@ -33,6 +33,7 @@ internal class ChangedSessionRowSet : SqlRowSet<PendingCommit>
         AddTimestampColumn("scheduled_for", p => p.Commit.Row.ScheduledFor);
         AddTextColumn("run_outcome", p => WireNames<RunOutcome>.GetName(p.Commit.Row.Outcome));
         AddBigintColumn("outcome_seq", p => p.Commit.Row.Outcome is null ? null : p.NewSeq);
+        AddTextColumn("headline", p => SessionCommitValidator.IsStorableText(p.Commit.Row.Headline) ? p.Commit.Row.Headline : null);
     }
 
     /// <summary>The names of the columns that exist in <c>execution_sessions</c>.</summary>

@@ -6,7 +6,7 @@ using Cavra.Actors.Storage.Rows;
 
 namespace Cavra.Actors.Storage.Search;
 
-/// <summary>Adds the reasons of runs, and the names that they changed, to the search index.</summary>
+/// <summary>Adds the reasons and headlines of runs, and the names that they changed, to the search index.</summary>
 internal sealed class RunIndexer(DatabaseExecutor database, Func<string, string> maskSecrets)
 {
     private const int MaxBackfillRuns = 500;
@@ -32,10 +32,10 @@ internal sealed class RunIndexer(DatabaseExecutor database, Func<string, string>
         """;
 
     private const string SelectBatchSql = """
-        SELECT u.session_id, u.event_id, u.tenant_id, coalesce(e.payload::text, s.source_reason)
+        SELECT u.session_id, u.event_id, u.tenant_id, coalesce(e.payload::text, CASE u.event_id WHEN 0 THEN s.source_reason ELSE s.headline END)
         FROM (SELECT * FROM unindexed_events ORDER BY session_id DESC LIMIT 1000) u
         LEFT JOIN execution_events e ON e.session_id = u.session_id AND e.event_id = u.event_id
-        LEFT JOIN execution_sessions s ON s.session_id = u.session_id AND u.event_id = 0
+        LEFT JOIN execution_sessions s ON s.session_id = u.session_id AND u.event_id <= 0
         """;
 
     // A tsvector holds at most 1 MB. The order prevents deadlocks between servers.
@@ -75,7 +75,7 @@ internal sealed class RunIndexer(DatabaseExecutor database, Func<string, string>
 
     private static string ReadText(Entry entry)
     {
-        if (entry.Event == 0 || entry.Content is null) return entry.Content ?? "";
+        if (entry.Event <= 0 || entry.Content is null) return entry.Content ?? "";
         var payload = JsonNode.Parse(entry.Content)!;
         return $"{payload["change"]?["path"] ?? payload["row_change"]?["table"]}";
     }

@@ -19,7 +19,7 @@ internal sealed class SessionListReader(DatabaseExecutor database, StoredPlanCac
         session_id, ticket_id, runbook_id, runbook_version, runbook_digest, plan_digest, state, reason, validation_mode, environment,
         environment_profile, sandbox_profile, transport_channel, worker_id, current_step, last_event_seq, assignment_retry_count, idempotency_key,
         requested_by, created_at, started_at, completed_at, source, source_name, source_reason, parent_id, scheduled_for,
-        CASE WHEN outcome_seq = last_event_seq THEN run_outcome END
+        CASE WHEN outcome_seq = last_event_seq THEN run_outcome END, headline
         """;
 
     private const string SelectStepsSql = """
@@ -177,8 +177,15 @@ internal sealed class SessionListReader(DatabaseExecutor database, StoredPlanCac
                 : null,
             ParentId = reader.IsDBNull(25) ? null : new SessionId(reader.GetInt64(25)),
             ScheduledFor = reader.GetTimestampOrNull(26),
-            Recap = WireNames<RunOutcome>.ParseOrNull(reader.GetStringOrNull(27)) is { } outcome ? new RunRecap().WithOutcome(outcome) : null,
+            Recap = CreateRecap(WireNames<RunOutcome>.ParseOrNull(reader.GetStringOrNull(27)), reader.GetStringOrNull(28)),
         };
+
+    private static RunRecap? CreateRecap(RunOutcome? outcome, string? headline)
+    {
+        if (outcome is null && headline is null) return null;
+        var recap = new RunRecap { Headline = headline };
+        return outcome is { } known ? recap.WithOutcome(known) : recap;
+    }
 
     private static async Task<ILookup<long, ApprovalView>> ReadApprovalsAsync(NpgsqlDataReader reader, CancellationToken cancellationToken)
     {

@@ -31,7 +31,7 @@ internal static class RunControlRules
         // The rules for requesters already cover the person responsible for the run.
         var person = e.Owner ?? e.CausedBy;
         var reviver = person == GetResponsiblePerson(session) ? null : person;
-        return session.WithSteps(rejected.Request.StepNumbers.AsSpan(), step => step with { RevivedBy = reviver });
+        return session.WithSteps(rejected.Request.StepNumbers.AsSpan(), step => step with { RevivedBy = reviver, RetryReason = e.Reason });
     }
 
     /// <summary>Returns whether a step that is neither a proven read nor a preview is running, or may have had an effect.</summary>

@@ -24,6 +24,7 @@ internal static partial class SessionFold
             ExpiresAt = e.ExpiresAt,
             EscalatedFrom = e.EscalatedFrom,
             Worker = e.AssignedWorker,
+            RetryReason = session.Steps[e.StepNumbers[0] - 1].RetryReason,
             GrantScope = session.Plan.GrantScope is { Ticket.IsExtension: true } ? null : session.Plan.RequestedGrant ?? session.Plan.GrantScope,
             GrantExtension = e.GrantExtension ?? session.Plan.GrantScope?.GetExtension(),
         };

@@ -84,6 +84,9 @@ internal sealed record StepProgress
     /// <summary>The person who asked for approval again after the last rejection, unless that was the requester.</summary>
     public string? RevivedBy { get; init; }
 
+    /// <summary>The reason that was given for asking for approval again after the last rejection.</summary>
+    public string? RetryReason { get; init; }
+
     /// <summary>Whether the values from earlier steps have been substituted.</summary>
     public bool IsFilled { get; init; }
 

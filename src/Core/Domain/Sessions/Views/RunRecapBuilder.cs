@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Sessions.Loops;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Undo;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
@@ -29,6 +30,16 @@ internal static class RunRecapBuilder
         };
         if (FindOutcome(session) is var (outcome, result)) return recap.WithOutcome(outcome, result);
         return recap == Empty ? null : recap;
+    }
+
+    /// <summary>A headline describes one request, so it names the run only if that request has all of the changes.</summary>
+    public static string? FindListHeadline(Session session)
+    {
+        if (session.Plan.RunbookId != AdHocCommand.RunbookId) return null;
+        if (session.Approvals.FirstOrDefault(approval => !approval.Request.Automatic)?.Request is not { } request) return null;
+        if (ApprovalHeadlineBuilder.Build(request).Text is not { } headline) return null;
+        var changes = session.Steps.Where(step => IsChange(session, step));
+        return changes.All(step => request.StepNumbers.Contains(step.Number)) ? headline : null;
     }
 
     /// <summary>A run does not know whether it was undone, so readers add that outcome.</summary>

@@ -22,6 +22,7 @@ internal static class SessionRowBuilder
         DeadlineAt = SessionMachine.GetNextDeadline(after)?.At,
         ScheduledFor = WindowRules.GetScheduledTime(after),
         Outcome = RunRecapBuilder.FindOutcome(after)?.Outcome,
+        Headline = RunRecapBuilder.FindListHeadline(after),
         Static = before is null ? BuildStaticRow(after) : null,
     };
 
