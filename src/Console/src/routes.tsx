@@ -65,6 +65,13 @@ const investigation = createRoute({
   component: lazyRouteComponent(() => patiently(() => import('./investigations/InvestigationPage')), 'InvestigationPage'),
 })
 
+const ticket = createRoute({
+  getParentRoute: () => root,
+  path: '/tickets',
+  validateSearch: reading({ id: text }),
+  component: lazyRouteComponent(() => patiently(() => import('./investigations/TicketPage')), 'TicketPage'),
+})
+
 const approvals = createRoute({
   getParentRoute: () => root,
   path: '/approvals',
@@ -177,7 +184,7 @@ export const router = createRouter({
   ...(isDemo ? { history: createHashHistory() } : {}),
   basepath: base,
   routeTree: root.addChildren([
-    home, sessions, start, compare, session, investigations, investigation, approvals, workers,
+    home, sessions, start, compare, session, investigations, investigation, ticket, approvals, workers,
     hosts, host, clusters, cluster, databases, database, clouds, cloud, credentials,
     notifications, onCall, retention, schedules, hooks, sources, accounts, agents, people,
     runbooks, runbook, glass, settings, operations, policy, access, audit, assurance,

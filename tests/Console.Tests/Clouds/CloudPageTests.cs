@@ -40,7 +40,8 @@ public sealed class CloudPageTests(ConsoleFixture fixture)
         await page.GetByLabel("Variables").FillAsync("EDGE_ZONE=north");
         await GetButton(page, "Add").ClickAsync();
         await GetButton(page, "Check connection").ClickAsync();
-        await page.GetByText("Check the programs and logins of the cloud edge").First.WaitForAsync();
+        await page.GetByText("Check the programs, but not the logins, of the cloud edge").First.WaitForAsync();
+        await page.GetByText("The login was not tested").First.WaitForAsync();
         await CancelIfActiveAsync(new Uri(page.Url).AbsolutePath);
 
         await page.GotoAsync("/");

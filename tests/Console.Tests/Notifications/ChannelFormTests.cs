@@ -8,7 +8,7 @@ namespace Cavra.Actors.ConsoleTests.Notifications;
 public sealed class ChannelFormTests(ConsoleFixture fixture)
 {
     [Fact]
-    public async Task NotificationsPage_Admin_CanAddTestAndRemoveChannel()
+    public async Task NotificationsPage_Admin_CanAddEditTestAndRemoveChannel()
     {
         await using var person = await fixture.SignInAsync("admin");
         // The browser logs an error for the request that this test deliberately makes invalid.
@@ -28,6 +28,10 @@ public sealed class ChannelFormTests(ConsoleFixture fixture)
 
         var row = page.Locator("[data-connector=alerts]");
         await row.GetByText("in prod").WaitForAsync();
+        await row.GetByRole(AriaRole.Button, new() { Name = "Edit" }).ClickAsync();
+        await dialog.GetByLabel("Environments").SelectOptionAsync("staging");
+        await dialog.GetByRole(AriaRole.Button, new() { Name = "Save" }).ClickAsync();
+        await row.GetByText("in staging").WaitForAsync();
         await row.GetByRole(AriaRole.Button, new() { Name = "Send test" }).ClickAsync();
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Send test" }).ClickAsync();
         await row.GetByText("Last delivered").WaitForAsync();

@@ -1,6 +1,7 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { post, type Problem } from '../api/request'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Field, FormDialog } from '../design/Form'
 import { problemsOf } from '../design/problems'
 import { toast } from '../shell/toasts'
@@ -12,8 +13,9 @@ const permissions = Object.keys(permissionNames) as Permission[]
 /** Proposes a policy with one more access entry. */
 export function EntryForm({ onClose }: { onClose: () => void }) {
   const queries = useQueryClient()
-  const [fields, setFields] = useState({ group: '', targets: '', runbooks: '', reason: '' })
-  const [chosen, setChosen] = useState<Permission[]>(permissions.filter((permission) => permission !== 'edit_runbooks'))
+  const draft = useDraft('access-entry')
+  const [fields, setFields] = useDraftState(draft, 'fields', { group: '', targets: '', runbooks: '', reason: '' })
+  const [chosen, setChosen] = useDraftState<Permission[]>(draft, 'permissions', permissions.filter((permission) => permission !== 'edit_runbooks'))
   const [refused, setRefused] = useState<Problem>()
   const wrong = problemsOf(refused, fields)
   const group = fields.group.trim()
@@ -31,7 +33,7 @@ export function EntryForm({ onClose }: { onClose: () => void }) {
   const toggle = (permission: Permission, isOn: boolean) => setChosen(isOn ? [...chosen, permission] : chosen.filter((other) => other !== permission))
   const bind = (name: keyof typeof fields) => ({ value: fields[name], problem: wrong.at[name], onChange: (value: string) => setFields((current) => ({ ...current, [name]: value })) })
   return (
-    <FormDialog title="Add an access entry" verb="Propose" isReady={isReady} problem={wrong.other} save={save} onRefused={setRefused} onClose={onClose}>
+    <FormDialog draft={draft} title="Add an access entry" verb="Propose" isReady={isReady} problem={wrong.other} save={save} onRefused={setRefused} onClose={onClose}>
       <Field label="Group" hint="A group or role, or account:NAME for a service account" mono first {...bind('group')} />
       <Field label="Targets" hint="Hosts, clusters, databases and clouds, such as team=payments or pay-*" mono {...bind('targets')} />
       <Field label="Runbooks" hint="IDs or patterns, such as rb-pay-*" mono {...bind('runbooks')} />

@@ -113,11 +113,26 @@ export type QueryOf<P extends Path<'get'>> = Typed<NonNullable<paths[P]['get']['
 // What the API refuses, `send` throws: there are always data.
 const call = <M extends Method>(method: M) => (async (path: never, init: never) => (await api.request(method, path, init)).data) as unknown as Call<M>
 
+const unanswered = new Map<string, Promise<unknown>>()
+
+/** A second click repeats a request that has no answer yet. It gets the first one's answer, so that no button acts twice. */
+function once<M extends Method>(method: M): Call<M> {
+  const request = call(method) as unknown as (path: string, init?: object) => Promise<unknown>
+  return ((path: string, init: object = {}) => {
+    // A file has no text to compare, and a request with a signal belongs to one caller.
+    if ('signal' in init || 'bodySerializer' in init) return request(path, init)
+    const key = JSON.stringify([token(), method, path, init])
+    const answer = unanswered.get(key) ?? request(path, init).finally(() => unanswered.delete(key))
+    unanswered.set(key, answer)
+    return answer
+  }) as unknown as Call<M>
+}
+
 /** Calls of the API. Parameters, body and answer have the types that the API's document gives them for the path. */
 export const get = call('get')
-export const post = call('post')
-export const put = call('put')
-export const remove = call('delete')
+export const post = once('post')
+export const put = once('put')
+export const remove = once('delete')
 
 /** The answer of a path of which the document has an example and no schema. */
 export const byExample = <T>(answer: Promise<unknown>) => answer as Promise<T>

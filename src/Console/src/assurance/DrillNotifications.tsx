@@ -141,7 +141,7 @@ function Rows({ rows }: { rows: EvidenceRow[] }) {
       look: 'free-text',
       cell: (r) => (
         <>
-          {nameKind(r.metadata_kind)} <span className="muted small">{said(r, ['schedule_id', 'provider', 'signer'])}</span>
+          {nameKind(r.metadata_kind)} <span className="muted small">{describeRow(r)}</span>
           {open === idOf(r) && <pre className="command json" tabIndex={0}>{JSON.stringify(r, null, 2)}</pre>}
         </>
       ),
@@ -161,11 +161,12 @@ function Rows({ rows }: { rows: EvidenceRow[] }) {
 
 const nameKind = (kind: string) => kinds[kind] ?? sentence(kind.replace('go-backend-rollback-drill-', '').replaceAll('-', ' '))
 
-const said = (row: EvidenceRow, names: string[]) =>
-  names
-    .map((name) => row[name])
-    .filter((value) => typeof value === 'string' && value !== '')
-    .join(' · ')
+/** For a delivery, says what was sent and to which connectors. */
+function describeRow(row: EvidenceRow): string {
+  const sent = choices.source.values[String(row['connector_delivery_source'])]
+  const delivery = sent && Array.isArray(row['providers']) ? `${sent} to ${row['providers'].join(', ')}` : sent
+  return [delivery, row['schedule_id'], row['provider'], row['signer']].filter((value) => typeof value === 'string' && value !== '').join(' · ')
+}
 
 function State({ row }: { row: EvidenceRow }) {
   const level = row['alert_level']

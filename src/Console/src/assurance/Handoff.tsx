@@ -57,9 +57,9 @@ export function Handoff() {
         </div>
       </section>
       <Note icon="info">
-        <strong>{response.message}</strong>
-        <p>{sentence(summary.boundary)}.</p>
-        <p className="muted">This preview runs nothing. Cavra’s own workers run the checks once you send the request to <code>POST /api/v1/handoffs</code>. Billing, support and customer success belong to a separate hosted service, which no Cavra feature needs.</p>
+        <strong>This preview runs nothing.</strong>
+        <p>The response describes a handoff to a separate hosted service, which no Cavra feature needs: “{response.message}” Its boundary: {summary.boundary}.</p>
+        <p className="muted">To run checks on your own workers instead, send the request to <code>POST /api/v1/handoffs</code>.</p>
       </Note>
       <div className="two">
         <Json title="Request" value={asked} />

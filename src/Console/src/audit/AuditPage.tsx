@@ -14,7 +14,7 @@ const tabs = [
 
 /** For auditors: who did what, and what proves the runs of a time. */
 export function AuditPage() {
-  const { tab } = route.useSearch()
+  const { tab, from, to, environment } = route.useSearch()
   const navigate = route.useNavigate()
   const shown = tab === 'report' || tab === 'controls' ? tab : 'log'
   return (
@@ -22,7 +22,7 @@ export function AuditPage() {
       <div className="page-title">
         <h1>Audit</h1>
       </div>
-      <Tabs tabs={tabs} value={shown} onChange={(next) => void navigate({ search: next === 'log' ? {} : { tab: next } })} label="Audit" />
+      <Tabs tabs={tabs} value={shown} onChange={(next) => void navigate({ search: { tab: next === 'log' ? undefined : next, from, to, environment } })} label="Audit" />
       <div role="tabpanel" id="tab-panel" aria-labelledby={`tab-${shown}`} className="stack">
         {shown === 'log' ? <Log /> : <Report showsControls={shown === 'controls'} />}
       </div>

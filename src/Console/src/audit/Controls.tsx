@@ -7,7 +7,7 @@ import type { StateLook } from '../design/states'
 import { count } from '../design/text'
 import { useNames } from '../people/names'
 import { UserText } from '../workspace/UserText'
-import { stamp } from './entries'
+import { stamp, zone } from './entries'
 
 interface Props {
   range: { since: string; until: string | undefined; environment: string | undefined }
@@ -34,6 +34,12 @@ export function Controls({ range }: Props) {
       </div>
       <WrongNote>{check.error instanceof Problem ? check.error.words : check.error?.message}</WrongNote>
       {check.data && check.data.controls.length === 0 && <WrongNote>The evidence failed verification, so no controls were checked. {check.data.problems.join(' ')}</WrongNote>}
+      {check.data && (
+        <p role="status">
+          Checked the runs requested from {stamp(range.since)} to {stamp(range.until ?? new Date(check.submittedAt).toISOString())} ({zone}),{' '}
+          {range.environment ?? 'all environments'}.
+        </p>
+      )}
       {!!check.data?.controls.length && (
         <ul className="panel item-list" aria-label="Control results">
           {check.data.controls.map((control) => (

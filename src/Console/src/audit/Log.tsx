@@ -17,7 +17,7 @@ import { UserText } from '../workspace/UserText'
 import { Day } from './Day'
 import { dayStart, stamp, zone } from './entries'
 import { type Action, groupActions } from './groups'
-import { describeAction, describeObject, toStoredObject } from './actions'
+import { describeAction, describeObject, toStoredAction, toStoredObject } from './actions'
 
 const route = getRouteApi('/audit')
 
@@ -27,7 +27,7 @@ const mostTries = 20
 /** What the address says, as the API takes it. */
 function useFilter() {
   const { text, actor, action, object, outcome, from, to } = route.useSearch()
-  return { text, actor, action, object: toStoredObject(object), outcome, since: dayStart(from), until: dayStart(to, 1) }
+  return { text: toStoredObject(toStoredAction(text)), actor, action: toStoredAction(action), object: toStoredObject(object), outcome, since: dayStart(from), until: dayStart(to, 1) }
 }
 
 type Filter = ReturnType<typeof useFilter>
@@ -86,7 +86,7 @@ function Filters() {
     <div className="row wrap audit-filters">
       <Typed label="Search all fields" search value={search.text} onChange={(text) => set({ text })} />
       <Typed label="Actor" hint="Full name, or a prefix followed by *" value={search.actor} onChange={(actor) => set({ actor })} />
-      <Typed label="Action" hint="For example, session.create. Use session.* for all actions on runs." value={search.action} onChange={(action) => set({ action })} />
+      <Typed label="Action" hint="For example, Policy: accept. Use session.* for all actions on runs." value={search.action} onChange={(action) => set({ action })} />
       <Typed label="Object" hint="For example, Run 12 or host:web-1" value={search.object} onChange={(object) => set({ object })} />
       <Day label="From" value={search.from} max={search.to} onChange={(from) => set({ from })} />
       <Day label="To" value={search.to} min={search.from} onChange={(to) => set({ to })} />

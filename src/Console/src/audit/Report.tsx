@@ -89,6 +89,7 @@ function Document({ range }: { range: Range }) {
   const isCut = !isWhole && runs.length >= mostRuns
   const broken = runs.filter((r) => !r.chain.intact)
   const ended = (state: string) => runs.filter((r) => r.session.state === state).length
+  const unfinished = runs.length - ended('completed') - ended('failed') - ended('cancelled')
   return (
     <article className="report" aria-busy={!isWhole && !isCut}>
       <header className="stack tight">
@@ -107,7 +108,8 @@ function Document({ range }: { range: Range }) {
         <p role="status">
           {isWhole || isCut ? (
             <strong>
-              {count(runs.length, 'run')}: {ended('completed')} completed, {ended('failed')} failed, {ended('cancelled')} cancelled.
+              {count(runs.length, 'run')}: {ended('completed')} completed, {ended('failed')} failed, {ended('cancelled')} cancelled
+              {unfinished > 0 && `, ${unfinished} not finished`}.
             </strong>
           ) : (
             `Verifying records: ${count(runs.length, 'run')} so far…`

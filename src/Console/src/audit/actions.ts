@@ -12,6 +12,15 @@ export function describeAction(action: string): string {
   return sentence(nouns[noun] ?? noun) + (verb && `: ${verb}`)
 }
 
+/** Reverses `describeAction`, so that a filter finds the words of the table. Any other text is returned as it is. */
+export function toStoredAction(filter: string | undefined): string | undefined {
+  const [, noun, verb] = /^([a-z ]+): ([a-z ]+)$/.exec(filter?.trim().toLowerCase() ?? '') ?? []
+  if (noun === undefined || verb === undefined) return filter
+  if (noun === 'worker' && workerActions.has(`agent.${verb}`)) return `agent.${verb}`
+  const toStored = (names: Record<string, string>, text: string) => Object.keys(names).find((key) => names[key] === text) ?? text.replaceAll(' ', '_')
+  return `${toStored(nouns, noun)}.${toStored(verbs, verb).replace(/^directive_/, 'directive.')}`
+}
+
 export const describeObject = (object: string): string =>
   object.replace(/^session:(?=\d+$)/, 'Run ').replace(/^(\d+)\/(\d+)$/, 'Run $1, step $2').replace(/^appr-(\d+)-\d+$/, 'Run $1, request $&')
 

@@ -3,7 +3,7 @@ import type { NamedValue } from '../api/wire'
 const loginTexts: Record<string, string> = {
   write: 'the write login, which can make changes',
   read: 'the read login',
-  check: 'the write login, to test it',
+  check: 'the write login, for a connection check',
   none: 'none, because the command starts none of the cloud’s programs',
 }
 

@@ -60,8 +60,14 @@ export function CommandBox(props: CommandBoxProps): ReactNode {
     if (event.key === 'Enter') submit(event)
     else prompt.recallOnArrow(event)
   }
+  const cancelEditOnEscape = (event: KeyboardEvent) => {
+    if (event.key !== 'Escape' || !prompt.isEditing) return
+    // Otherwise, the key would also close the dialog around the box.
+    event.preventDefault()
+    prompt.cancelEdit()
+  }
   return (
-    <form className="command-box stack tight" onSubmit={submit}>
+    <form className="command-box stack tight" onSubmit={submit} onKeyDown={cancelEditOnEscape}>
       <div className="command-fields">
         <TargetPicker value={form.target} onChange={(target) => edit({ target })} />
         <textarea
@@ -80,6 +86,7 @@ export function CommandBox(props: CommandBoxProps): ReactNode {
       <div className="row wrap small" role="status">
         {prompt.isSending && <span className="muted">Sending…</span>}
         {hasCommand && <Verdict state={state} hasTarget={form.target.trim() !== ''} />}
+        {prompt.isEditing && <button type="button" className="button small" onClick={prompt.cancelEdit}>Cancel edit</button>}
         {isReady && !joinsQueue && <button type="button" className="button small" onClick={prompt.enqueue}>Add to queue</button>}
       </div>
       {(hasCommand || hasQueue) && <Options form={form} state={state} isStandalone={investigation === undefined} hasQueue={hasQueue} onChange={edit} />}

@@ -27,6 +27,22 @@ const isLine = (item: unknown): item is CommandLine =>
 
 export const parseQueue = (text: string | null): CommandLine[] => parseList(text).filter(isLine)
 
+/** The fields of a whole run, which stay with its queue. */
+export const runFields = ['reason', 'ticket_id', 'environment', 'order'] as const
+
+export type RunOptions = Partial<Record<(typeof runFields)[number], string>>
+
+export const pickRunOptions = (fields: Record<string, unknown>): RunOptions =>
+  Object.fromEntries(runFields.flatMap((name) => (typeof fields[name] === 'string' ? [[name, fields[name]]] : [])))
+
+export function parseRunOptions(text: string | null): RunOptions {
+  try {
+    return pickRunOptions(JSON.parse(text ?? '') as Record<string, unknown>)
+  } catch {
+    return {}
+  }
+}
+
 export const parseHistory = (text: string | null): string[] => parseList(text).filter((item) => typeof item === 'string')
 
 /** Returns the history, newest first. */

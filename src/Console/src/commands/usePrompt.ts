@@ -1,6 +1,7 @@
-import { useState, type KeyboardEvent } from 'react'
+import { useEffect, useRef, useState, type KeyboardEvent } from 'react'
 import { newKey, Problem } from '../api/request'
-import { shareHosts, toRequest, type CommandLine } from './stored'
+import { discardDraft, keepInDraft, useDraft } from '../design/drafts'
+import { pickRunOptions, shareHosts, toRequest, type CommandLine } from './stored'
 import type { CommandRequest } from './useCommand'
 import { useHistory } from './useHistory'
 import { useQueue } from './useQueue'
@@ -27,6 +28,8 @@ export interface Prompt {
   enqueue: () => void
   /** Puts a queued command in the box. Queueing it again keeps its position. */
   editLine: (line: CommandLine) => void
+  /** Leaves the queued command as it was. */
+  cancelEdit: () => void
   isEditing: boolean
   queue: CommandLine[]
   queueRequest: CommandRequest
@@ -38,10 +41,21 @@ export interface Prompt {
 
 /** The state of a command box. Entering a command clears the box at once, so that the user can type the next one. */
 export function usePrompt(initial: Partial<Form>, investigation: number | undefined, initialQueue?: CommandLine[]): Prompt {
-  const [form, setForm] = useState({ ...emptyForm, ...initial })
+  const draft = useDraft(`command/${investigation ?? ''}/${JSON.stringify([initial, initialQueue])}`)
+  const [typed, setForm] = useState({ ...emptyForm, ...initial, ...(draft.values.get('form') as Form | undefined) })
   const [results, setResults] = useState<Result[]>([])
-  const { queue, isEditing, startEditing, save, dequeue } = useQueue(investigation, initialQueue)
-  const edit = (fields: Partial<Form>) => setForm((current) => ({ ...current, ...fields }))
+  const { queue, options, changeOptions, isEditing, setEditedId, save, dequeue } = useQueue(investigation, initialQueue)
+  const form = { ...typed, ...Object.fromEntries(Object.entries(options).filter(([, text]) => text !== '')) }
+  const edit = (fields: Partial<Form>) => {
+    setForm((current) => ({ ...current, ...fields }))
+    changeOptions(pickRunOptions(fields))
+  }
+  // Only an unsent command is kept, so that its ticket does not capture later work.
+  useEffect(() => {
+    if (typed.command !== '' && !isEditing) keepInDraft(draft, 'form', typed)
+    else discardDraft(draft)
+  }, [draft, typed, isEditing])
+  const isSubmitting = useRef(false)
   const { remember, recallOnArrow } = useHistory(form.command, (command) => edit({ command }))
   const { send, isPending } = useSender(investigation)
   const { reason, ticket_id, environment, order, ...line } = form
@@ -53,7 +67,7 @@ export function usePrompt(initial: Partial<Form>, investigation: number | undefi
   const showError = (command: string, error: unknown) => show({ id: newKey(), command, error: error instanceof Problem ? error.words : String(error) })
   const addToQueue = () => {
     remember(line.command)
-    save(line)
+    save(line, { reason, ticket_id, environment, order })
   }
   const sendLine = async (body: CommandRequest) => {
     edit(emptyLine)
@@ -68,12 +82,16 @@ export function usePrompt(initial: Partial<Form>, investigation: number | undefi
     }
   }
   const sendQueue = async () => {
+    if (isSubmitting.current) return
+    isSubmitting.current = true
     try {
       show({ id: newKey(), run: (await send(queueRequest)).session_id })
       dequeue(queue)
       edit({ reason: '' })
     } catch (error) {
       showError(queue.map(({ command }) => command).join('; '), error)
+    } finally {
+      isSubmitting.current = false
     }
   }
   return {
@@ -88,8 +106,12 @@ export function usePrompt(initial: Partial<Form>, investigation: number | undefi
       edit(emptyLine)
     },
     editLine: ({ id, ...queued }) => {
-      startEditing(id)
+      setEditedId(id)
       edit({ ...emptyLine, ...queued })
+    },
+    cancelEdit: () => {
+      setEditedId(undefined)
+      edit(emptyLine)
     },
     isEditing,
     queue,

@@ -2,6 +2,7 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { asItIs, Problem, put } from '../api/request'
 import type { Credential } from '../api/wire'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Field, FormDialog } from '../design/Form'
 import { problemsOf } from '../design/problems'
 import { environments, normalizeValue, sourceNames } from './credentials'
@@ -18,9 +19,11 @@ interface Props {
 }
 
 /** Adds a credential or replaces its value for one environment. */
-export function CredentialForm({ replaces, id = replaces?.credential_id, environment, onClose, onDone }: Props) {
+export function CredentialForm({ replaces: current, id = current?.credential_id, environment, onClose, onDone }: Props) {
   const queries = useQueryClient()
-  const [fields, setFields] = useState({
+  const draft = useDraft(`credential/${id ?? ''}/${current?.scope ?? environment ?? ''}/${!!current}`, current)
+  const replaces = draft.opened
+  const [fields, setFields] = useDraftState(draft, 'fields', {
     id: id ?? '',
     scope: replaces?.scope ?? environment ?? 'dev',
     source: (replaces?.source ?? 'local') as string,
@@ -51,11 +54,12 @@ export function CredentialForm({ replaces, id = replaces?.credential_id, environ
   const bind = (field: keyof typeof fields) => ({
     value: fields[field],
     problem: wrong.at[field],
-    onChange: (text: string) => setFields((current) => ({ ...current, [field]: text })),
+    onChange: (text: string) => setFields((earlier) => ({ ...earlier, [field]: text })),
   })
 
   return (
     <FormDialog
+      draft={draft}
       title={replaces ? `Replace ${id} in ${replaces.scope}` : id ? `Add a value to ${id}` : 'Add credential'}
       verb={replaces ? 'Replace' : 'Add'}
       isReady={name !== '' && (!isLocal || value !== '')}

@@ -6,6 +6,12 @@ import { readNameField } from '../targets/stepFields'
 
 const path = '/api/v1/databases/{id}'
 
+/** The server removes the user from a URL, and a value in the user's own field would replace it. */
+function readUser(url: string) {
+  const user = /^\s*\w+:\/\/([^:@/%]+)@/.exec(url)?.[1]
+  return user === undefined ? undefined : { read_user: user }
+}
+
 export const databaseKind: TargetKind<InventoryDatabase> = {
   noun: 'database',
   title: 'Databases',
@@ -25,6 +31,7 @@ export const databaseKind: TargetKind<InventoryDatabase> = {
     { title: 'Approval', inputs: { auto_approve_reads: { label: 'Read without approval' }, allow_previews: { label: 'Preview and undo changes' } } },
     { title: 'Advanced', isCollapsible: true, inputs: { certificate_authority: { label: 'CA certificate (optional)', lines: 3 } } },
   ],
+  deriveValues: (field, text) => (field === 'url' ? readUser(text) : undefined),
   fieldByErrorCode: {},
   collection: 'databases',
   describeRemoval: () => 'New runs can no longer use this database. Its data and its credentials are not deleted.',

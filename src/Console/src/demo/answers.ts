@@ -225,6 +225,8 @@ function read(parts: string[], query: Query): Answer {
   if (kind === 'retention') return page([], query)
   if (kind === 'evidence') return { ...refused, detail: 'This demo has no signed evidence to check.' }
   if (kind === 'workers') return one(workers.find((w) => w.worker_id === id))
+  if (kind === 'hosts' && rest[0] === 'access') return { json: { groups: [], items: [{ user: me.subject, can: ['run_commands', 'run_runbooks', 'approve'] }] } }
+  if (kind === 'tickets' && id === 'runs') return page(sessions.filter((s) => s.ticket_id === query.get('ticket_id')), query)
   if (kind === 'hosts') return rest[0] === 'history' ? page([], query) : one(hosts.find((h) => h.name === id))
   if (kind === 'schedules') return rest[0] === 'runs' ? { json: { items: [] } } : one(schedules.find((s) => s.name === id))
   if (kind === 'hooks') return rest[0] === 'deliveries' || rest[0] === 'waiting' ? page([], query) : one(hooks.find((h) => h.name === id))

@@ -1,9 +1,21 @@
-import { Wrong } from './Mark'
 import { useEffect, useId, useRef, useState } from 'react'
 import { Icon } from './Icon'
+import { WrongNote } from './Mark'
+
+interface DialogProps {
+  title: string
+  onClose: () => void
+  /** Handles a click outside the dialog, which is often an accident. Default: `onClose`. */
+  onLeave?: () => void
+  children: React.ReactNode
+  footer?: React.ReactNode
+  /** A refusal. It appears with the footer's buttons, which are visible however long the dialog is. */
+  problem?: string | null | undefined
+  wide?: boolean | undefined
+}
 
 /** The browser's own modal dialog: it keeps the focus inside, closes on Escape and hides the rest from screen readers. */
-export function Dialog({ title, onClose, children, footer, wide }: { title: string; onClose: () => void; children: React.ReactNode; footer?: React.ReactNode; wide?: boolean | undefined }) {
+export function Dialog({ title, onClose, onLeave = onClose, children, footer, problem, wide }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const id = useId()
   useEffect(() => {
@@ -28,7 +40,7 @@ export function Dialog({ title, onClose, children, footer, wide }: { title: stri
         e.preventDefault()
         onClose()
       }}
-      onMouseDown={(e) => e.target === dialog.current && onClose()}
+      onMouseDown={(e) => e.target === dialog.current && onLeave()}
     >
       <div className="inside">
         <div className="row">
@@ -41,7 +53,12 @@ export function Dialog({ title, onClose, children, footer, wide }: { title: stri
         </div>
         {children}
       </div>
-      {footer && <footer>{footer}</footer>}
+      {footer && (
+        <footer>
+          {problem && <div className="dialog-problem" tabIndex={0}><WrongNote>{problem}</WrongNote></div>}
+          {footer}
+        </footer>
+      )}
     </dialog>
   )
 }
@@ -93,6 +110,7 @@ export function ConfirmDialog({ ask, onClose }: { ask: Confirmation; onClose: ()
     <Dialog
       title={ask.title}
       onClose={onClose}
+      problem={problem}
       footer={
         <>
           <button type="button" className="button" onClick={onClose}>
@@ -132,7 +150,6 @@ export function ConfirmDialog({ ask, onClose }: { ask: Confirmation; onClose: ()
           <span className="hint">Recorded in the audit log with your name. Press Ctrl+Enter to confirm.</span>
         </div>
       )}
-      <Wrong>{problem}</Wrong>
     </Dialog>
   )
 }

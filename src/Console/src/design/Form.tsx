@@ -2,7 +2,8 @@ import { useEffect, useId, useRef, useState } from 'react'
 import { completeProblem } from '../api/phraseFallback'
 import { Problem } from '../api/request'
 import { Dialog } from './Dialog'
-import { WrongNote } from './Mark'
+import { discardDraft, type Draft } from './drafts'
+import { Note } from './Mark'
 
 interface FieldProps {
   label: string
@@ -20,16 +21,18 @@ interface FieldProps {
   type?: 'text' | 'date' | 'datetime-local' | 'password'
   /** Whether the dialog begins here. */
   first?: boolean
+  isRequired?: boolean
 }
 
 /** A labelled field with what is to be said about it. */
-export function Field({ label, value, onChange, hint, problem, choices, lines, mono, type = 'text', first }: FieldProps) {
+export function Field({ label, value, onChange, hint, problem, choices, lines, mono, type = 'text', first, isRequired }: FieldProps) {
   const id = useId()
   const shared = {
     id,
     value,
     'aria-invalid': problem !== undefined,
     'aria-describedby': `${id}-hint`,
+    'aria-required': isRequired,
     'data-first': first || undefined,
     onChange: (e: React.ChangeEvent<HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement>) => onChange(e.target.value),
   }
@@ -85,6 +88,8 @@ interface FormDialogProps {
   title: string
   /** The button's word. */
   verb: string
+  /** From `useDraft`. Keep the form's values in it with `useDraftState`. */
+  draft: Draft
   /** Whether enough is filled in to try. */
   isReady: boolean
   /** What is wrong and about no single field. */
@@ -98,34 +103,54 @@ interface FormDialogProps {
   children: React.ReactNode
 }
 
-/** A form in a dialog: it is sent once at a time, stays open with what was refused, and leads to the field that has to be put right. */
-export function FormDialog({ title, verb, isReady, problem, save, onRefused, onClose, wide, children }: FormDialogProps) {
+const editConflict = 'Someone else changed this after you opened the form, so nothing was saved. To see their version, select Cancel and open the form again.'
+
+/** A form in a dialog. It is sent once at a time, shows a refusal where the user can see it, and keeps its draft until it is saved or cancelled. */
+export function FormDialog({ title, verb, draft, isReady, problem, save, onRefused, onClose, wide, children }: FormDialogProps) {
   const id = useId()
   const form = useRef<HTMLFormElement>(null)
   const [busy, setBusy] = useState(false)
-  const [refusals, setRefusals] = useState(0)
-  // It may be out of sight.
-  useEffect(() => form.current?.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(), [refusals])
+  const [refusal, setRefusal] = useState<Problem>()
+  const [hasNoField, setHasNoField] = useState(false)
+  const [isRestored] = useState(draft.values.size > 0)
+  useEffect(() => {
+    if (!refusal) return
+    const field = form.current?.querySelector<HTMLElement>('[aria-invalid=true]')
+    const marked = field ?? form.current?.querySelector('.wrong')
+    field?.focus()
+    marked?.scrollIntoView({ block: 'center' })
+    setHasNoField(!marked)
+  }, [refusal])
   const submit = async () => {
     if (busy || !isReady) return
     setBusy(true)
+    setHasNoField(false)
     try {
       await save()
+      discardDraft(draft)
     } catch (e) {
-      onRefused(e instanceof Problem ? e : new Problem(0, { detail: String(e) }))
-      setRefusals((n) => n + 1)
+      let refused = e instanceof Problem ? e : new Problem(0, { detail: String(e) })
+      if (refused.code === 'version_conflict' && draft.opened !== undefined) refused = new Problem(refused.status, { detail: editConflict })
+      onRefused(refused)
+      setRefusal(refused)
     } finally {
       setBusy(false)
     }
+  }
+  const cancel = () => {
+    discardDraft(draft)
+    onClose()
   }
   return (
     <Dialog
       title={title}
       wide={wide}
-      onClose={onClose}
+      onClose={cancel}
+      onLeave={onClose}
+      problem={problem ?? (hasNoField ? refusal?.words : undefined)}
       footer={
         <>
-          <button type="button" className="button" onClick={onClose}>
+          <button type="button" className="button" onClick={cancel}>
             Cancel
           </button>
           <button type="submit" form={id} className="button primary" disabled={busy || !isReady}>
@@ -146,7 +171,7 @@ export function FormDialog({ title, verb, isReady, problem, save, onRefused, onC
           void submit()
         }}
       >
-        <WrongNote>{problem}</WrongNote>
+        {isRestored && <Note>This is what you typed earlier. To discard it, select Cancel.</Note>}
         {children}
       </form>
     </Dialog>

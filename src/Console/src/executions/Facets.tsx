@@ -94,6 +94,7 @@ export function Facets() {
           onChange={(environment) => set({ environment })}
         />
         {filter.ticket && <Chosen text={`ticket ${filter.ticket}`} onRemove={() => set({ ticket: undefined })} />}
+        {filter.ticket && <Link to="/tickets" search={{ id: filter.ticket }} className="small">Open the ticket</Link>}
         {filter.host && <Chosen text={`host ${filter.host}`} onRemove={() => set({ host: undefined })} />}
         {filter.worker && <Chosen text={`worker ${filter.worker}`} onRemove={() => set({ worker: undefined })} />}
         {(count > 0 || text || state) && (

@@ -21,7 +21,7 @@ import { Progress } from './Progress'
 import { formatRunbook } from './runbookName'
 import { TimeRange } from './TimeRange'
 import { RunState } from './RunState'
-import { formatRunName } from './profiles'
+import { formatRunName, formatRunTitle } from './profiles'
 import './sessions.css'
 
 const route = getRouteApi('/executions')
@@ -156,7 +156,7 @@ function Run({ session }: { session: Session }) {
           <KeepEnd>{formatRunName(session)}</KeepEnd>
         </Link>{' '}
         <span className="run-title" title={session.title ?? undefined}>
-          <UserText>{session.title ?? session.runbook_id}</UserText>
+          <UserText>{formatRunTitle(session)}</UserText>
         </span>
       </div>
       <div className="faint small">

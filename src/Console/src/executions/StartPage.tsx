@@ -6,6 +6,7 @@ import { previewOf, useRunbook } from '../api/queries'
 import { type BodyOf, newKey, post, type Problem } from '../api/request'
 import { useMe } from '../api/session'
 import type { Preview, RunbookInput, Session } from '../api/shapes'
+import { discardDraft, type Draft, useDraft, useDraftState, useDraftTexts } from '../design/drafts'
 import { Icon } from '../design/Icon'
 import { Empty, Note } from '../design/Mark'
 import { sentence } from '../design/states'
@@ -18,7 +19,7 @@ import { RunbookChoice } from './RunbookChoice'
 import { Sheet } from './Sheet'
 import { StartWindow, toWindowRequest, type WindowFields } from './StartWindow'
 import { isMisplaced, useInferredEnvironment } from './useInferredEnvironment'
-import { givenOf, valuesOf, withHosts } from './values'
+import { givenOf, listPublicNames, valuesOf, withHosts } from './values'
 import './sessions.css'
 
 const route = getRouteApi('/executions/new')
@@ -43,17 +44,17 @@ export function StartPage() {
 function StartForm({ former, problem: unread }: { former: Session | undefined; problem: string | undefined }) {
   const search = route.useSearch()
   const routeNavigate = route.useNavigate()
-  const [ticket, setTicket] = useState(search.ticket ?? (former && !isGeneratedTicket(former.ticket_id) ? former.ticket_id : ''))
-  const [asked, setProfile] = useState(search.profile ?? former?.environment_profile)
-  const [mode, setMode] = useState(modeToRepeat(former))
-  const [purpose, setPurpose] = useState<Purpose>({})
+  const draft = useDraft(`start/${JSON.stringify([search.runbook, search.ticket, search.profile, search.hosts, search.again])}`)
+  const [ticket, setTicket] = useDraftState(draft, 'ticket', search.ticket ?? (former && !isGeneratedTicket(former.ticket_id) ? former.ticket_id : ''))
+  const [asked, setProfile] = useDraftState(draft, 'profile', search.profile ?? former?.environment_profile)
+  const [mode, setMode] = useDraftState(draft, 'mode', modeToRepeat(former))
+  const [purpose, setPurpose] = useDraftState<Purpose>(draft, 'purpose', { reason: former?.origin?.reason ?? '' })
   const [emergency, setEmergency] = useState<string>()
-  const [later, setLater] = useState<WindowFields>()
+  const [later, setLater] = useDraftState<WindowFields | undefined>(draft, 'window', undefined)
   const timing = toWindowRequest(later)
   const verb = later ? 'Schedule' : 'Start'
   const before = former ? inputsOf(former) : {}
   const [taken] = useState(() => givenOf(before))
-  const [typed, setGiven] = useState(taken)
   const chosen = search.runbook
   const choose = (id: string | undefined) => void routeNavigate({ search: (s) => ({ ...s, runbook: id }), replace: true })
   // Only at the start: afterwards another one may be chosen.
@@ -63,6 +64,7 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
   const runbook = useRunbook(chosen).data
   const profiles = listChoices(runbook?.runbook.environments)
   const inputs = runbook?.runbook.inputs ?? []
+  const [typed, setGiven] = useDraftTexts(draft, 'inputs', taken, listPublicNames(inputs))
   const given = withHosts(inputs, typed, search.hosts, taken)
   // The runbook whose targets turned out not to be in its first environment.
   const [misplaced, setMisplaced] = useState<string>()
@@ -92,7 +94,7 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
   }
   const { preview, problem, checking } = usePreview(body, !!timing && !inferred.isLoading && ready(chosen, ticket, inputs, given) && emergency?.trim() !== '')
   if (preview && isMisplaced(preview) && misplaced !== preview.runbook_id) setMisplaced(preview.runbook_id)
-  const start = useStart(body, preview)
+  const start = useStart(body, preview, draft)
   return (
     <div className="page">
       <div className="page-title">
@@ -250,7 +252,7 @@ function usePreview(body: BodyOf<'post', '/api/v1/executions/preview'>, wanted: 
   return state
 }
 
-function useStart(body: BodyOf<'post', '/api/v1/executions'>, preview: Preview | undefined) {
+function useStart(body: BodyOf<'post', '/api/v1/executions'>, preview: Preview | undefined, draft: Draft) {
   const navigate = useNavigate()
   const queries = useQueryClient()
   const [busy, setBusy] = useState(false)
@@ -265,6 +267,7 @@ function useStart(body: BodyOf<'post', '/api/v1/executions'>, preview: Preview |
     setProblem(undefined)
     try {
       const session = await post('/api/v1/executions', { params: { query: { view: 'brief' }, header: { 'Idempotency-Key': key.current.value } }, body })
+      discardDraft(draft)
       void queries.invalidateQueries({ queryKey: ['sessions'] })
       await navigate({ to: '/executions/$id', params: { id: String(session.session_id) } })
     } catch (e) {

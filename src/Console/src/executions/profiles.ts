@@ -26,6 +26,15 @@ export const isGeneratedTicket = (ticket: string): boolean => ticket.startsWith(
 export const formatRunName = ({ ticket_id: ticket, session_id: id }: { ticket_id?: string | null | undefined; session_id: number | null }): string =>
   ticket && !isGeneratedTicket(ticket) ? ticket : `Run ${id}`
 
+interface Titled {
+  recap?: { headline?: string | null | undefined } | null | undefined
+  title?: string | null | undefined
+  runbook_id: string
+}
+
+/** Returns the title of a run's request, or else its command or the title of its runbook. */
+export const formatRunTitle = ({ recap, title, runbook_id: runbook }: Titled): string => recap?.headline ?? title ?? runbook
+
 /** The approval mode to request for a copy of a run, or '' for the policy's default. */
 export function modeToRepeat(run: { validation_mode: string; effective_approval_mode?: string | null } | undefined): string {
   const mode = run?.effective_approval_mode ?? run?.validation_mode ?? ''

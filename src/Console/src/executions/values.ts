@@ -15,6 +15,8 @@ export function isSecret(input: RunbookInput): boolean {
   return input.secret ?? secretName.test(input.name)
 }
 
+export const listPublicNames = (inputs: readonly RunbookInput[]): string[] => inputs.filter((input) => !isSecret(input)).map(({ name }) => name)
+
 /** The inputs as the API wants them: numbers as numbers, lists as lists, what is empty left to its default. */
 export function valuesOf(inputs: RunbookInput[], given: Record<string, string>): Record<string, unknown> {
   const values: Record<string, unknown> = {}

@@ -1,5 +1,5 @@
 import type { ApprovalItem, Session } from '../api/shapes'
-import { formatRunName, isGeneratedTicket } from '../executions/profiles'
+import { formatRunName, formatRunTitle, isGeneratedTicket } from '../executions/profiles'
 
 /** What is worth an interruption. */
 export interface News {
@@ -27,7 +27,7 @@ export const nameOf = (run: Pick<Run, 'session_id' | 'ticket_id' | 'parent_id'>)
 export function newsOf(run: Run, before: string | undefined): News | undefined {
   const said = words[run.state]
   if (!said || before === undefined || before === run.state) return undefined
-  return { tag: `run-${run.session_id}-${run.state}`, run: run.session_id, title: `${nameOf(run)} ${said}`, body: run.title ?? run.runbook_id }
+  return { tag: `run-${run.session_id}-${run.state}`, run: run.session_id, title: `${nameOf(run)} ${said}`, body: formatRunTitle(run) }
 }
 
 export const approvalNews = (item: ApprovalItem): News => ({

@@ -4,12 +4,13 @@ import { useState, type ReactNode } from 'react'
 import { useRunbook } from '../api/queries'
 import { post, Problem } from '../api/request'
 import type { HookRule, RunbookInput } from '../api/shapes'
+import { useDraft, useDraftState, useDraftTexts } from '../design/drafts'
 import { Field, FormDialog } from '../design/Form'
 import { problemsOf } from '../design/problems'
 import { listChoices } from '../executions/profiles'
 import { RunbookChoice } from '../executions/RunbookChoice'
 import { useDefaultEnvironment } from '../executions/useInferredEnvironment'
-import { valuesOf } from '../executions/values'
+import { listPublicNames, valuesOf } from '../executions/values'
 import { formatPeriod } from './grantText'
 import '../executions/sessions.css'
 
@@ -32,12 +33,13 @@ const defaults = { kind: 'group', name: '', environment: '', seconds: String(30 
 export function GrantRequestForm({ trigger, onClose }: { trigger: GrantTrigger | undefined; onClose: () => void }): ReactNode {
   const navigate = useNavigate()
   const queries = useQueryClient()
-  const [fields, setFields] = useState(defaults)
-  const [runbook, setRunbook] = useState(trigger?.rule?.runbook ?? undefined)
-  const [allowed, setAllowed] = useState<Record<string, string>>({})
+  const draft = useDraft(`grant/${JSON.stringify([trigger?.schedule, trigger?.hook, trigger?.rule?.name])}`)
+  const [fields, setFields] = useDraftState(draft, 'fields', defaults)
+  const [runbook, setRunbook] = useDraftState(draft, 'runbook', trigger?.rule?.runbook ?? undefined)
   const [refused, setRefused] = useState<Problem>()
   const definition = useRunbook(runbook).data?.runbook
   const declared = definition?.inputs ?? []
+  const [allowed, setAllowed] = useDraftTexts(draft, 'allowed', {}, listPublicNames(declared))
   const examples = Object.fromEntries(Object.entries(readAllowedValues(declared, allowed)).map(([name, values]) => [name, values[0]]))
   const infers = !trigger && !fields.environment && !!definition
   const inferred = useDefaultEnvironment(infers ? runbook : undefined, examples, listChoices(definition?.environments)[0]!)
@@ -60,6 +62,7 @@ export function GrantRequestForm({ trigger, onClose }: { trigger: GrantTrigger |
   })
   return (
     <FormDialog
+      draft={draft}
       title="Request a standing approval"
       verb="Request"
       isReady={!!trigger || (!!runbook && fields.name.trim() !== '' && !inferred.isLoading)}

@@ -7,7 +7,7 @@ import { Command, formatAsTyped } from '../design/Command'
 import { Chip } from '../design/Mark'
 import { commandLine, count } from '../design/text'
 import { Ago, Countdown } from '../design/Time'
-import { formatRunName } from '../executions/profiles'
+import { formatRunName, formatRunTitle } from '../executions/profiles'
 import { PersonName, useNames } from '../people/names'
 import { Asker } from '../workspace/Asker'
 import { askerOf, sourceNames } from '../workspace/origin'
@@ -76,7 +76,7 @@ function DecisionLine({ item, commands }: { item: ApprovalItem; commands: Approv
       environment={item.environment}
       name={formatRunName(item)}
       session={item.session_id}
-      about={item.title}
+      about={formatRunTitle(item)}
       hint={commands.map(commandLine).join('\n')}
       when={
         item.expires_at && (
@@ -184,5 +184,5 @@ const ProposalLine = ({ proposal, kind }: { proposal: PolicyProposal | UserPropo
 /** Break-glass that this person has to do something about. */
 export function useGlassFor(all: readonly BreakGlass[]): BreakGlass[] {
   const me = useMe()
-  return all.filter((g) => (g.state === 'requested' && me.can('admin') && g.requested_by !== me.subject) || (g.state === 'expired' && me.can('auditor')))
+  return all.filter((g) => (g.state === 'requested' && me.can('admin') && g.requested_by !== me.subject) || (g.state === 'expired' && !!g.confirmed_at && me.can('auditor')))
 }

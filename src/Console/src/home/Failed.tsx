@@ -1,7 +1,7 @@
 import { useState } from 'react'
 import type { Session } from '../api/shapes'
 import { Ago } from '../design/Time'
-import { formatRunName } from '../executions/profiles'
+import { formatRunName, formatRunTitle } from '../executions/profiles'
 import { UserText } from '../workspace/UserText'
 import { causeOf, type Failures } from './attention'
 import { Line, Part } from './Line'
@@ -48,13 +48,13 @@ function FailedLine({ group: { newest, count }, see }: { group: Failures<Session
   return (
     <Line
       environment={newest.environment}
-      name={newest.title ?? newest.runbook_id}
+      name={formatRunTitle(newest)}
       session={newest.session_id}
       about={count > 1 ? `${count} times` : formatRunName(newest)}
       when={<Ago at={newest.completed_at ?? newest.created_at} />}
       action={
         see ? (
-          <button type="button" className="button quiet small" aria-label={`Dismiss: ${newest.title ?? newest.runbook_id}`} onClick={see}>
+          <button type="button" className="button quiet small" aria-label={`Dismiss: ${formatRunTitle(newest)}`} onClick={see}>
             Dismiss
           </button>
         ) : (

@@ -2,7 +2,7 @@ import { Link } from '@tanstack/react-router'
 import type { Session } from '../api/shapes'
 import { KeepEnd } from '../design/KeepEnd'
 import { Environment } from '../design/Mark'
-import { formatRunName } from '../executions/profiles'
+import { formatRunName, formatRunTitle } from '../executions/profiles'
 import { UserText } from '../workspace/UserText'
 
 interface Props {
@@ -44,7 +44,7 @@ export function Line({ environment, name, session, about, children, hint, when, 
 
 /** The line of a run by its ticket. */
 export const RunLine = ({ run, ...line }: { run: Session } & Pick<Props, 'when' | 'action' | 'children'>) => (
-  <Line environment={run.environment} name={formatRunName(run)} session={run.session_id} about={run.title ?? run.runbook_id} {...line} />
+  <Line environment={run.environment} name={formatRunName(run)} session={run.session_id} about={formatRunTitle(run)} {...line} />
 )
 
 /** What pressing the line does, where that is its next action: the line's own link lies over it. */

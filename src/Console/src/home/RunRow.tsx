@@ -4,7 +4,7 @@ import { Environment, Mark } from '../design/Mark'
 import { runLook } from '../design/states'
 import { Ago } from '../design/Time'
 import { LastWords } from '../executions/LastWords'
-import { formatRunName } from '../executions/profiles'
+import { formatRunName, formatRunTitle } from '../executions/profiles'
 import { UserText } from '../workspace/UserText'
 import { outcomeLook } from '../design/outcomes'
 
@@ -17,7 +17,7 @@ export function RunRow({ run }: { run: Session }) {
         <span className="need-what">
           <Mark look={outcomeLook(run) ?? runLook(run)} />
         </span>
-        <About ticket={formatRunName(run)} title={<UserText>{run.title ?? run.runbook_id}</UserText>}>
+        <About ticket={formatRunName(run)} title={<UserText>{formatRunTitle(run)}</UserText>}>
           {wentWrong && <LastWords session={run} />}
         </About>
         <Environment name={run.environment} />

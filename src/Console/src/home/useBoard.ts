@@ -5,6 +5,7 @@ import { openQuestion, whyQuery } from '../api/queries'
 import { get } from '../api/request'
 import type { ApprovalItem, Session, Why } from '../api/shapes'
 import { useNow } from '../design/Time'
+import { isGeneratedTicket } from '../executions/profiles'
 import { failuresOf, flowOf, isRejectedCommand, mayWait, type Failures, type Flow } from './attention'
 import { daysAgo } from './numbers'
 
@@ -20,7 +21,7 @@ const days = 3
 // Those that wait for a decision come with the approvals.
 const states = ['paused', 'queued', 'assigning_worker', 'executing', 'rollback'] as const
 
-const list = async (query: Record<string, string | number | undefined>, signal: AbortSignal) =>
+const list = async (query: Record<string, string | number | boolean | undefined>, signal: AbortSignal) =>
   (await get('/api/v1/executions', { params: { query: { ...query, ...briefList } }, signal })).items
 
 const useLive = () =>
@@ -65,24 +66,38 @@ export function useBoard(): Board {
   return { ...flow, questions, whys, more: Math.max(0, (live.data?.count ?? 0) - listed.length), loading: live.isPending }
 }
 
-/** Failures of the last days by their reason, without those that somebody put right: the ticket of the newest one went well afterwards. */
+/** Finds a later run that resolves a failure. Another read does not repair a failed change, and neither does unrelated work without a ticket. */
+async function isResolved(run: Session, isChange: boolean, signal: AbortSignal): Promise<boolean> {
+  const { ticket_id, runbook_id } = run
+  const later = (await list({ ticket_id, runbook_id, state: 'completed', changes: isChange || undefined, limit: 20 }, signal))
+    .filter((other) => other.session_id > run.session_id && other.recap?.outcome !== 'undone')
+  if (!isChange || !isGeneratedTicket(ticket_id)) return later.length > 0
+  return later.some((other) => JSON.stringify(other.targets) === JSON.stringify(run.targets))
+}
+
+/** Failures of the last days by their reason, without those that were undone, or resolved by a later run. */
 export function useFailures(isSeen: (group: Failures<Session>) => boolean): { open: Failures<Session>[]; seen: Failures<Session>[] } {
   const since = daysAgo(Date.now(), days)
   const failed = useQuery({
     queryKey: ['sessions', 'failed', since],
-    queryFn: ({ signal }) => list({ state: 'failed', since, limit: 200 }, signal),
+    queryFn: async ({ signal }) => {
+      const query = { state: 'failed', since, limit: 200 }
+      const runs = (await list(query, signal)).filter((run) => run.recap?.outcome !== 'undone')
+      const changes = runs.length > 0 ? await list({ ...query, changes: true }, signal) : []
+      return { runs, changeIds: changes.map((run) => run.session_id) }
+    },
     placeholderData: keepPreviousData,
   }).data
-  const groups = failuresOf(failed ?? [])
+  const groups = failuresOf(failed?.runs ?? [])
   const unseen = groups.filter((g) => !isSeen(g)).slice(0, mostGroups)
-  const later = useQueries({
-    queries: unseen.map(({ newest: { ticket_id, runbook_id } }) => ({
-      queryKey: ['sessions', 'last-good', ticket_id, runbook_id],
-      queryFn: async ({ signal }: { signal: AbortSignal }) => (await list({ ticket_id, runbook_id, state: 'completed', limit: 1 }, signal))[0]?.session_id ?? 0,
+  const resolved = useQueries({
+    queries: unseen.map(({ newest }) => ({
+      queryKey: ['sessions', 'resolved', newest.session_id],
+      queryFn: ({ signal }: { signal: AbortSignal }) => isResolved(newest, !!failed?.changeIds.includes(newest.session_id), signal),
       staleTime: 30_000,
     })),
   })
-  return { open: unseen.filter((g, n) => (later[n]?.data ?? Infinity) < g.newest.session_id), seen: groups.filter(isSeen) }
+  return { open: unseen.filter((_, n) => resolved[n]?.data === false || resolved[n]?.isError), seen: groups.filter(isSeen) }
 }
 
 /** What approvals would run. It never changes under an approval, so it is asked for once for each set of them. */

@@ -3,6 +3,7 @@ import { useState } from 'react'
 import { Problem, put } from '../api/request'
 import type { Hook } from '../api/shapes'
 import type { HookRequest, SavedHook } from '../api/wire'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Field, FormDialog, FormSection } from '../design/Form'
 import { RulesField } from './RulesField'
 import { SecretDialog } from './SecretDialog'
@@ -34,9 +35,11 @@ const fieldsOf = (hook?: Hook) => ({
 type Fields = ReturnType<typeof fieldsOf>
 
 /** Adds a hook, or changes one. What the API refuses is said with the place in the rules. */
-export function HookForm({ hook, onClose, onDone }: { hook?: Hook; onClose: () => void; onDone: (hook: Hook) => void }) {
+export function HookForm({ hook: current, onClose, onDone }: { hook?: Hook; onClose: () => void; onDone: (hook: Hook) => void }) {
   const queries = useQueryClient()
-  const [fields, setFields] = useState(() => fieldsOf(hook))
+  const draft = useDraft(`hook/${current?.name ?? ''}`, current)
+  const hook = draft.opened
+  const [fields, setFields] = useDraftState(draft, 'fields', () => fieldsOf(hook))
   const [refused, setRefused] = useState<Problem>()
   const [saved, setSaved] = useState<SavedHook>()
   const wrong = problemsOf(refused, fields)
@@ -62,11 +65,12 @@ export function HookForm({ hook, onClose, onDone }: { hook?: Hook; onClose: () =
   )
   return (
     <FormDialog
+      draft={draft}
       wide
       title={hook ? `Edit ${hook.name}` : 'Add webhook'}
       verb={hook ? 'Save' : 'Add'}
       isReady={fields.name.trim() !== ''}
-      problem={null}
+      problem={refused && Object.keys(wrong).length === 0 ? refused.message : null}
       save={save}
       onRefused={setRefused}
       onClose={onClose}
@@ -99,5 +103,5 @@ function problemsOf(problem: Problem | undefined, fields: Fields): Partial<Recor
     const text = name === place ? messages.join('; ') : `${place} ${messages.join('; ')}`
     found[name] = found[name] ? `${found[name]}\n${text}` : text
   }
-  return Object.keys(found).length > 0 ? found : { rules: problem.message }
+  return found
 }

@@ -1,44 +1,46 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
+import { Fragment } from 'react'
+import { permissionNames } from '../access/useAccess'
 import { get } from '../api/request'
 import type { Host } from '../api/shapes'
-import { usePeople } from '../people/usePeople'
+import { Wrong } from '../design/Mark'
 import { People } from '../workspace/People'
 
-const most = 30
+const maxNames = 30
+const actions = ['run_commands', 'run_runbooks', 'approve'] as const
 
-/** Who may start something on a host: operators, and the programs and agents whose limits let them. Policy and approvals come on top. */
+/** Who may act on a host, as the server decides it. */
 export function HostAccess({ host }: { host: Host }) {
-  const people = usePeople('operator').data?.items.filter((p) => p.roles.some((r) => r.role === 'operator')) ?? []
-  const accounts = useQuery({ queryKey: ['accounts', 'all'], queryFn: ({ signal }) => get('/api/v1/accounts', { params: { query: { limit: 200 } }, signal }) }).data?.items ?? []
-  const programs = accounts.filter((a) => a.enabled && a.roles.includes('operator') && (a.environments.length === 0 || a.environments.includes(host.environment)))
+  const { data, error } = useQuery({
+    queryKey: ['policy', 'host-access', host.name, host.version],
+    queryFn: ({ signal }) => get('/api/v1/hosts/{id}/access', { params: { path: { id: host.name } }, signal }),
+  })
   return (
     <section className="panel" aria-label="Access">
       <header>
         <h2 className="grow">Access</h2>
         <span className="small muted">Users can access this host only by starting a run. Policy checks and approvals apply.</span>
       </header>
-      <dl className="facts inside">
-        <dt>
-          <Link to="/people">Operators</Link>
-        </dt>
-        <dd>
-          {people.length > 0 ? <People names={people.slice(0, most).map((p) => p.name)} /> : <span className="muted">none</span>}
-          {people.length > most && ` and ${people.length - most} more`}
-        </dd>
-        <dt>Service accounts</dt>
-        <dd>
-          {programs.length === 0 && <span className="muted">none</span>}
-          {programs.slice(0, most).map((a) => (
-            <div key={a.name}>
-              <Link to="/accounts" search={{ name: a.name }}>
-                {a.name}
-              </Link>
-              <span className="muted">{a.runbooks.length > 0 ? `: ${a.runbooks.join(', ')}` : ': all runbooks'}</span>
-            </div>
-          ))}
-        </dd>
-      </dl>
+      <Wrong className="inside">{error?.message}</Wrong>
+      {data && (
+        <dl className="facts inside">
+          <dt><Link to="/access">Teams</Link></dt>
+          <dd>{data.groups.length > 0 ? `Limited to ${data.groups.join(', ')}` : 'Not limited to a team'}</dd>
+          {actions.map((action) => {
+            const users = data.items.filter(({ can }) => can.includes(action)).map(({ user }) => user)
+            return (
+              <Fragment key={action}>
+                <dt>{permissionNames[action]}</dt>
+                <dd>
+                  {users.length > 0 ? <People names={users.slice(0, maxNames)} /> : <span className="muted">nobody</span>}
+                  {users.length > maxNames && ` and ${users.length - maxNames} more`}
+                </dd>
+              </Fragment>
+            )
+          })}
+        </dl>
+      )}
     </section>
   )
 }

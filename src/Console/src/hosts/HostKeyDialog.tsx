@@ -39,9 +39,8 @@ export function HostKeyDialog({ host: current, onClose }: { host: Host; onClose:
     </>
   )
   return (
-    <Dialog title={`Host keys of ${host.name}`} onClose={onClose} footer={footer}>
+    <Dialog title={`Host keys of ${host.name}`} onClose={onClose} footer={footer} problem={(scan.error ?? save.error)?.message}>
       {scan.isPending && <p role="status">Connecting to {host.address} port {host.port}…</p>}
-      <WrongNote>{(scan.error ?? save.error)?.message}</WrongNote>
       {isSaved && <Note tone="ok" icon="completed">These keys are already saved.</Note>}
       {isChanged && <WrongNote>The host no longer presents the saved keys. This is expected if the host was reinstalled. Otherwise, another machine may be impersonating the host.</WrongNote>}
       {keys.length > 0 && (

@@ -3,6 +3,7 @@ import { useId, useState } from 'react'
 import { asItIs, post, type Problem } from '../api/request'
 import type { HostImportAnswer } from '../api/wire'
 import { CredentialPicker } from '../credentials/CredentialPicker'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Field, FormDialog, FormSection } from '../design/Form'
 import { Note } from '../design/Mark'
 import { problemsOf } from '../design/problems'
@@ -40,7 +41,8 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
   const id = useId()
   const queries = useQueryClient()
   const [file, setFile] = useState<File>()
-  const [fields, setFields] = useState({ source: '', environment: 'dev', user: '', key_credential: '', key_exchange: '', environment_map: '', adopt: '', allow_missing: '' })
+  const draft = useDraft('host-import')
+  const [fields, setFields] = useDraftState(draft, 'fields', { source: '', environment: 'dev', user: '', key_credential: '', key_exchange: '', environment_map: '', adopt: '', allow_missing: '' })
   const [plan, setPlan] = useState<HostImportAnswer>()
   const [refused, setRefused] = useState<Problem>()
   const wrong = problemsOf(refused, fields)
@@ -62,7 +64,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
     onClose()
   }
   return (
-    <FormDialog wide title="Import hosts" verb={plan ? 'Import' : 'Preview'} isReady={!!file} problem={wrong.other} save={send} onRefused={setRefused} onClose={onClose}>
+    <FormDialog draft={draft} wide title="Import hosts" verb={plan ? 'Import' : 'Preview'} isReady={!!file} problem={wrong.other} save={send} onRefused={setRefused} onClose={onClose}>
       {plan && <Changes plan={plan} />}
       <FormSection title="File">
         <div className="field">

@@ -1,12 +1,13 @@
-import { useState, type ReactNode, type SyntheticEvent } from 'react'
+import { type ReactNode, type SyntheticEvent } from 'react'
 import { CommandBox } from '../commands/CommandBox'
+import { useDraftText } from '../design/drafts'
 import { Wrong } from '../design/Mark'
 import { useActing } from './useInvestigation'
 
 /** Adds a command, a query or a comment to an investigation. */
 export function CommandLine({ id }: { id: number }): ReactNode {
   const { say: addComment } = useActing(id)
-  const [comment, setComment] = useState('')
+  const [comment, setComment] = useDraftText(`comment/${id}`)
   const submit = (event: SyntheticEvent) => {
     event.preventDefault()
     if (comment.trim()) addComment.mutate(comment.trim(), { onSuccess: () => setComment('') })

@@ -1,3 +1,5 @@
+import type { Session } from '../api/shapes'
+import type { RunComment } from '../api/wire'
 import { Visible } from '../design/Command'
 import { timeOfDay } from '../design/Time'
 import { PersonName } from '../people/names'
@@ -6,10 +8,13 @@ import { DoneRun } from './DoneRun'
 import { useCommandsBelow, useTold } from './useInvestigation'
 import { useRuns } from './useNotebook'
 
-/** What was done and said, in the order in which it happened. */
+/** The activity of an investigation. */
 export function Done({ id }: { id: number }) {
-  const runs = useCommandsBelow(id).data ?? []
-  const told = useTold(id).data ?? []
+  return <Activity runs={useCommandsBelow(id).data ?? []} told={useTold(id).data} />
+}
+
+/** What was done and said, in the order in which it happened. */
+export function Activity({ runs, told = [] }: { runs: readonly Session[]; told?: readonly RunComment[] | undefined }) {
   // A list has neither hosts, times nor output, so each run is read by itself: once, when it has ended.
   const loaded = useRuns(runs.map((run) => run.session_id))
   const entries = [

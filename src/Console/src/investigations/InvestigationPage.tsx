@@ -1,24 +1,31 @@
 import { getRouteApi, Link, useNavigate } from '@tanstack/react-router'
+import { useSessions } from '../api/queries'
 import { getFile, getStream } from '../api/request'
 import { useMe } from '../api/session'
-import { ArchiveDownload } from '../audit/ArchiveDownload'
-import { Chip, Wrong } from '../design/Mark'
+import { Chip } from '../design/Mark'
 import { Elapsed } from '../design/Time'
-import { formatProfile } from '../executions/profiles'
+import { formatProfile, isGeneratedTicket } from '../executions/profiles'
 import { draftKey, writeDraft } from '../runbooks/drafts'
 import { confirm } from '../shell/confirm'
-import { useSaving } from '../shell/save'
 import { ThingPage } from '../shell/ThingPage'
 import { People } from '../workspace/People'
 import { UserText } from '../workspace/UserText'
 import { CommandLine } from './CommandLine'
-import { UndoTicketButton } from '../workspace/UndoOffer'
 import { Done } from './Done'
 import { Notebook } from './Notebook'
+import { TicketActions } from './TicketActions'
 import { useActing, useInvestigation } from './useInvestigation'
 import './investigations.css'
 
 const route = getRouteApi('/investigations/$id')
+
+/** An investigation covers one environment, but its ticket can have runs in others. */
+function OtherEnvironments({ ticket, profile }: { ticket: string; profile: string }) {
+  const runs = useSessions({ ticket_id: ticket }).data ?? []
+  const others = [...new Set(runs.map((run) => run.environment))].filter((name) => !profile.startsWith(name))
+  if (others.length === 0) return null
+  return <p className="muted">This ticket also has <Link to="/executions" search={{ ticket, show: 'all' }}>runs in {others.join(' and ')}</Link>.</p>
+}
 
 /** One investigation: its document as a notebook, its activity, and the command line. */
 export function InvestigationPage() {
@@ -28,7 +35,6 @@ export function InvestigationPage() {
   const navigate = useNavigate()
   const { close } = useActing(id)
   const params = { path: { id: String(id) } }
-  const timeline = useSaving(`timeline-${id}.md`, () => getFile('/api/v1/investigations/{id}/timeline', { params }))
   const draft = async () => {
     const text = await (await getFile('/api/v1/investigations/{id}/draft', { params })).text()
     const runbook = /^ {2}id: (\S+)$/m.exec(text)?.[1] ?? 'rb-new'
@@ -52,20 +58,16 @@ export function InvestigationPage() {
         </>
       )}
       actions={(i) => (
-        <div className="row wrap">
-          <ArchiveDownload fileName={`evidence-${id}.zip`} request={(signal) => getStream('/api/v1/investigations/{id}/evidence', { params, signal })}>
-            Download evidence
-          </ArchiveDownload>
-          <button type="button" className="button" disabled={timeline.isPending} onClick={() => timeline.mutate()}>
-            Export timeline
-          </button>
-          <Wrong>{timeline.error?.message}</Wrong>
+        <TicketActions
+          ticket={i.ticket_id}
+          getTimeline={() => getFile('/api/v1/investigations/{id}/timeline', { params })}
+          getEvidence={(signal) => getStream('/api/v1/investigations/{id}/evidence', { params, signal })}
+        >
           {me.can('admin') && (
             <button type="button" className="button" onClick={() => void draft()}>
               Draft a runbook
             </button>
           )}
-          {me.can('operator') && <UndoTicketButton ticket={i.ticket_id} />}
           {!i.closed_at && me.can('operator') && (
             <button
               type="button"
@@ -82,7 +84,7 @@ export function InvestigationPage() {
               Close investigation
             </button>
           )}
-        </div>
+        </TicketActions>
       )}
     >
       {(i) => (
@@ -90,6 +92,7 @@ export function InvestigationPage() {
           {i.page && <Notebook id={id} name={i.page_name ?? 'Markdown document'} canRun={!i.closed_at && me.can('operator')} />}
           <div className="stack">
             <Done id={id} />
+            {!isGeneratedTicket(i.ticket_id) && <OtherEnvironments ticket={i.ticket_id} profile={i.environment_profile} />}
             {i.outcome && (
               <p className="muted">
                 <UserText>{`${i.closed_by}: ${i.outcome}`}</UserText>

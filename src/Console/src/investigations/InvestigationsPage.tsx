@@ -4,6 +4,7 @@ import { usePages } from '../api/pages'
 import { get, post, type Problem } from '../api/request'
 import { useMe } from '../api/session'
 import type { Investigation } from '../api/wire'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Field, FormDialog } from '../design/Form'
 import { Chip, Empty } from '../design/Mark'
 import { type Column, Table } from '../design/Table'
@@ -52,7 +53,8 @@ export function InvestigationsPage() {
 
 function Begin({ onClose }: { onClose: () => void }) {
   const navigate = useNavigate()
-  const [typed, setTyped] = useState({ ticket_id: '', environment_profile: '', reason: '', page: '' })
+  const draft = useDraft('investigation')
+  const [typed, setTyped] = useDraftState(draft, 'fields', { ticket_id: '', environment_profile: '', reason: '', page: '' })
   const { environment, isLoading } = useOnlyEnvironment()
   const [inferred] = profiles.find(([, name]) => name === environment) ?? profiles[0]!
   const form = { ...typed, environment_profile: typed.environment_profile || inferred }
@@ -65,6 +67,7 @@ function Begin({ onClose }: { onClose: () => void }) {
   }
   return (
     <FormDialog
+      draft={draft}
       title="New investigation"
       verb="Open investigation"
       isReady={form.ticket_id.trim() !== '' && !isLoading}

@@ -46,7 +46,7 @@ export function NotificationsPage() {
 }
 
 function Channels() {
-  const [isAdding, setAdding] = useState(false)
+  const [form, setForm] = useState<{ channel?: NotificationConnectorView }>()
   const [warnings, setWarnings] = useState<readonly string[]>([])
   const { data, error } = useQuery({
     queryKey: ['notifications', 'channels'],
@@ -55,7 +55,7 @@ function Channels() {
     refetchInterval: ({ state }) => (state.data?.items.some((channel) => channel.pending > 0) ? 2000 : 30_000),
   })
   return (
-    <Panel title="Channels" tools={<button type="button" className="button small primary" onClick={() => setAdding(true)}>Add channel</button>}>
+    <Panel title="Channels" tools={<button type="button" className="button small primary" onClick={() => setForm({})}>Add channel</button>}>
       <Wrong className="inside">{error?.message}</Wrong>
       {data?.items.length === 0 && (
         <div className="inside">
@@ -69,13 +69,14 @@ function Channels() {
           <Note tone="wait" icon="waiting">{warnings.join(' ')}</Note>
         </div>
       )}
-      <ul className="item-list">{data?.items.map((channel) => <Channel key={`${channel.name} ${channel.configured}`} channel={channel} />)}</ul>
-      {isAdding && (
+      <ul className="item-list">{data?.items.map((channel) => <Channel key={`${channel.name} ${channel.configured}`} channel={channel} onEdit={() => setForm({ channel })} />)}</ul>
+      {form && (
         <ChannelForm
-          onClose={() => setAdding(false)}
+          channel={form.channel}
+          onClose={() => setForm(undefined)}
           onDone={(saved) => {
             setWarnings(saved.warnings)
-            setAdding(false)
+            setForm(undefined)
           }}
         />
       )}
@@ -89,7 +90,7 @@ function describeScope({ default_events: hasDefaultEvents, events, environments,
   return [sends, ...filters.filter(([, values]) => values.length > 0).map(([label, values]) => `${label} ${values.join(', ')}`)].join(' · ')
 }
 
-function Channel({ channel }: { channel: NotificationConnectorView }) {
+function Channel({ channel, onEdit }: { channel: NotificationConnectorView; onEdit: () => void }) {
   const queries = useQueryClient()
   const { name, type, host, failed, pending, untestable_reason: untestable } = channel
   const confirmTest = () =>
@@ -130,6 +131,7 @@ function Channel({ channel }: { channel: NotificationConnectorView }) {
           Send test
         </button>
       )}
+      {!channel.configured && <button type="button" className="button small" onClick={onEdit}>Edit</button>}
       {!channel.configured && (
         <button type="button" className="button small danger" onClick={confirmRemoval}>
           Remove

@@ -1,4 +1,5 @@
 import type { BodyOf } from '../api/request'
+import type { NotificationConnectorView } from '../api/wire'
 
 /** A field that only some channel types have. A secret is its own field of the request, and the others go into `settings`. */
 export interface TypeField {
@@ -71,6 +72,26 @@ type RequestBody = BodyOf<'put', '/api/v1/notification-channels/{id}'>
 
 const splitList = (text: string) => text.split(',').map((item) => item.trim()).filter(Boolean)
 
+export const toChannelFields = (channel: NotificationConnectorView | undefined): ChannelFields => ({
+  name: channel?.name ?? '',
+  type: channel?.type ?? 'slack',
+  environments: channel?.environments.join(',') ?? '',
+  runbooks: channel?.runbooks.join(', ') ?? '',
+  owners: channel?.owners.join(', ') ?? '',
+  teams: channel?.teams.join(', ') ?? '',
+  events: channel && !channel.default_events ? channel.events.join(', ') : '',
+})
+
+const toFilters = (fields: ChannelFields) => ({
+  environments: splitList(fields.environments) as NonNullable<RequestBody['environments']>,
+  runbooks: splitList(fields.runbooks),
+  owners: splitList(fields.owners),
+  teams: splitList(fields.teams),
+  events: splitList(fields.events),
+})
+
+export const toEditBody = (fields: ChannelFields, version: number): RequestBody => ({ ...toFilters(fields), keep_settings: true, version })
+
 /** Builds the request from the selected type's values only, so that a secret typed for another type is not sent. */
 export function toRequestBody(fields: ChannelFields, values: Record<string, string>): RequestBody {
   const pick = (isSecret: boolean) =>
@@ -79,11 +100,7 @@ export function toRequestBody(fields: ChannelFields, values: Record<string, stri
     ...pick(true),
     type: fields.type === 'slack_app' ? 'slack' : fields.type,
     settings: { ...pick(false), ...(values['assurance'] && { assurance: 'true' }) },
-    environments: splitList(fields.environments) as NonNullable<RequestBody['environments']>,
-    runbooks: splitList(fields.runbooks),
-    owners: splitList(fields.owners),
-    teams: splitList(fields.teams),
-    events: splitList(fields.events),
+    ...toFilters(fields),
     version: 0,
   }
 }

@@ -1,6 +1,7 @@
 import { useState } from 'react'
 import { post, type Problem } from '../api/request'
 import type { BuiltInUser, UserChangeOutcome } from '../api/wire'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Field, FormDialog } from '../design/Form'
 
 interface Props {
@@ -11,8 +12,9 @@ interface Props {
 
 /** Proposes linking a user to their identity at the provider. */
 export function LinkForm({ user, onSaved, onClose }: Props) {
-  const [subject, setSubject] = useState(user.provider_subject ?? '')
-  const [hasNone, setHasNone] = useState(false)
+  const draft = useDraft(`link/${user.name}`, user)
+  const [subject, setSubject] = useDraftState(draft, 'subject', user.provider_subject ?? '')
+  const [hasNone, setHasNone] = useDraftState(draft, 'none', false)
   const [refused, setRefused] = useState<Problem>()
   const save = async () => {
     const body = hasNone ? { none: true } : { provider_subject: subject.trim() }
@@ -20,7 +22,7 @@ export function LinkForm({ user, onSaved, onClose }: Props) {
     onClose()
   }
   return (
-    <FormDialog title={`Link ${user.name}`} verb="Propose" isReady={hasNone || subject.trim() !== ''} problem={refused?.words ?? null} save={save} onRefused={setRefused} onClose={onClose}>
+    <FormDialog draft={draft} title={`Link ${user.name}`} verb="Propose" isReady={hasNone || subject.trim() !== ''} problem={refused?.words ?? null} save={save} onRefused={setRefused} onClose={onClose}>
       <label className="row">
         <input type="checkbox" checked={hasNone} onChange={(event) => setHasNone(event.target.checked)} />
         This person has no identity at the provider

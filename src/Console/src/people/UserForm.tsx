@@ -1,6 +1,7 @@
 import { useState } from 'react'
 import { post, type Problem } from '../api/request'
 import type { BuiltInUser, UserChangeOutcome } from '../api/wire'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Field, FormDialog } from '../design/Form'
 import { problemsOf } from '../design/problems'
 import { roleDescriptions } from './useUsers'
@@ -16,9 +17,10 @@ const without = (items: string[], others: string[]) => items.filter((item) => !o
 
 export function UserForm({ user, onSaved, onClose }: Props) {
   // Only the differences from this snapshot are sent, which keeps another admin's concurrent edit.
-  const [before] = useState(user)
-  const [fields, setFields] = useState({ name: user?.name ?? '', display_name: user?.display_name ?? '', groups: user?.groups.join(', ') ?? '' })
-  const [roles, setRoles] = useState(user?.roles ?? ['operator'])
+  const draft = useDraft(`user/${user?.name ?? ''}`, user)
+  const before = draft.opened
+  const [fields, setFields] = useDraftState(draft, 'fields', { name: user?.name ?? '', display_name: user?.display_name ?? '', groups: user?.groups.join(', ') ?? '' })
+  const [roles, setRoles] = useDraftState(draft, 'roles', user?.roles ?? ['operator'])
   const [refused, setRefused] = useState<Problem>()
   const wrong = problemsOf(refused, fields, { ofName: (name) => name.replace(/^(add|remove)_/, '') })
   const groups = fields.groups.split(/[\s,]+/).filter(Boolean)
@@ -40,7 +42,7 @@ export function UserForm({ user, onSaved, onClose }: Props) {
   const bind = (name: keyof typeof fields) => ({ value: fields[name], problem: wrong.at[name], onChange: (value: string) => setFields((current) => ({ ...current, [name]: value })) })
   const isReady = user !== undefined || (fields.name.trim() !== '' && roles.length > 0)
   return (
-    <FormDialog title={user ? `Edit ${user.name}` : 'Invite a person'} verb={user ? 'Save' : 'Invite'} isReady={isReady} problem={wrong.other} save={save} onRefused={setRefused} onClose={onClose}>
+    <FormDialog draft={draft} title={user ? `Edit ${user.name}` : 'Invite a person'} verb={user ? 'Save' : 'Invite'} isReady={isReady} problem={wrong.other} save={save} onRefused={setRefused} onClose={onClose}>
       {!user && <Field label="Email address or user name" hint="They sign in with it. It cannot be changed later" mono first {...bind('name')} />}
       <Field label="Full name" hint="Optional" {...bind('display_name')} />
       <fieldset className="field environments">

@@ -4,7 +4,7 @@ import { useMe } from '../api/session'
 import type { PolicyProposal } from '../api/wire'
 
 /** The policy in force. */
-export const usePolicy = () => useQuery({ queryKey: ['policy'], queryFn: () => get('/api/v1/policy') })
+export const usePolicy = (enabled = true) => useQuery({ enabled, queryKey: ['policy'], queryFn: () => get('/api/v1/policy') })
 
 /** The presets, and what choosing each would do. */
 export const usePresets = () => useQuery({ queryKey: ['policy', 'preset'], queryFn: () => get('/api/v1/policy/preset') })
@@ -17,7 +17,8 @@ export const useOpenProposals = (enabled = true) =>
 export function useProposalsFor(): PolicyProposal[] {
   const me = useMe()
   const open = useOpenProposals(me.can('admin')).data ?? []
-  return open.filter((p) => p.proposed_for !== me.subject && !p.source_editors?.includes(me.subject))
+  const revision = usePolicy(open.length > 0).data?.revision
+  return open.filter((p) => p.replaces === revision && p.proposed_for !== me.subject && !p.source_editors?.includes(me.subject))
 }
 
 /** One with both texts, which never change. */
@@ -36,4 +37,4 @@ export const useCheck = (data: string) =>
 
 /** What a text would have said of past runs. */
 export const useTrial = (data: string, enabled: boolean) =>
-  useQuery({ queryKey: ['policy-trial', data], queryFn: ({ signal }) => post('/api/v1/policy/trials', { body: { data }, signal }), enabled, staleTime: Infinity, retry: false })
+  useQuery({ queryKey: ['policy-trial', data], queryFn: ({ signal }) => post('/api/v1/policy/trials', { body: { data }, signal }), enabled, staleTime: Infinity, gcTime: 0, retry: false })

@@ -5,6 +5,7 @@ import { usePages } from '../api/pages'
 import { get, post, Problem, remove } from '../api/request'
 import { useMe } from '../api/session'
 import type { RetentionHold } from '../api/wire'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Field, FormDialog } from '../design/Form'
 import { Wrong } from '../design/Mark'
 import { Panel } from '../design/Panel'
@@ -43,7 +44,7 @@ export function LegalHolds() {
                 {hold.kind === 'run' ? (
                   <Link to="/executions/$id" params={{ id: hold.subject }}>Run {hold.subject}</Link>
                 ) : (
-                  <Link to="/executions" search={{ ticket: hold.subject }}>Ticket <UserText>{hold.subject}</UserText></Link>
+                  <Link to="/tickets" search={{ id: hold.subject }}>Ticket <UserText>{hold.subject}</UserText></Link>
                 )}
                 <div><UserText>{hold.reason}</UserText></div>
                 <div className="small faint">
@@ -66,7 +67,8 @@ export function LegalHolds() {
 
 function HoldForm({ onClose }: { onClose: () => void }) {
   const queries = useQueryClient()
-  const [fields, setFields] = useState({ kind: 'ticket', subject: '', reason: '' })
+  const draft = useDraft('legal-hold')
+  const [fields, setFields] = useDraftState(draft, 'fields', { kind: 'ticket', subject: '', reason: '' })
   const [refused, setRefused] = useState<Problem>()
   const wrong = problemsOf(refused, fields, { ofName: (name) => (name === 'reason' ? name : 'subject') })
   const subject = fields.subject.trim()
@@ -78,7 +80,7 @@ function HoldForm({ onClose }: { onClose: () => void }) {
   }
   const bind = (name: keyof typeof fields) => ({ value: fields[name], problem: wrong.at[name], onChange: (value: string) => setFields((current) => ({ ...current, [name]: value })) })
   return (
-    <FormDialog title="Place a legal hold" verb="Place hold" isReady={subject !== '' && fields.reason.trim() !== ''} problem={wrong.other} save={save} onRefused={setRefused} onClose={onClose}>
+    <FormDialog draft={draft} title="Place a legal hold" verb="Place hold" isReady={subject !== '' && fields.reason.trim() !== ''} problem={wrong.other} save={save} onRefused={setRefused} onClose={onClose}>
       <Field label="Applies to" choices={[['ticket', 'All runs for a ticket, including future runs'], ['run', 'One run']]} {...bind('kind')} />
       <Field label={fields.kind === 'run' ? 'Run number' : 'Ticket'} mono first {...bind('subject')} />
       <Field label="Reason" hint="Recorded in the audit log with your name" {...bind('reason')} />

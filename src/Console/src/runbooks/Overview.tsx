@@ -147,6 +147,11 @@ function OverviewStep({ step, planned }: { step: NumberedStep; planned: PreviewS
             </Chip>
           )}
         </div>
+        {step.for_each && (
+          <p className="small muted">
+            For each item of <span className="mono"><UserText>{[step.for_each].flat().join(', ')}</UserText></span>
+          </p>
+        )}
         <Acts command={planned?.command ?? step.command} place={planned ?? step} when={step.when} ask={step.ask} />
         {!step.ask && <Approval step={step} planned={planned} />}
         {step.rollback ? (

@@ -15,6 +15,7 @@ export interface RunbookStep {
   connector?: string
   hosts?: string[]
   when?: string
+  for_each?: string | string[]
   timeout?: string
   /** What a person does or decides in place of a command. */
   ask?: string

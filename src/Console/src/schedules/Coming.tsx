@@ -6,8 +6,16 @@ import { Outlook } from './Outlook'
 
 const dateFields = ['name', 'cron', 'cron_days', 'every', 'time_zone', 'quiet', 'jitter']
 
+interface ComingProps {
+  name: string
+  isReady: boolean
+  body: BodyOf<'post', '/api/v1/schedules/preview'>
+  onProblem: (problem: Problem | undefined) => void
+  onNeedsTicket: (isNeeded: boolean) => void
+}
+
 /** The next dates of a schedule that is being typed, and why a start would be refused now. Asked for once the typing pauses. */
-export function Coming({ name, body, isReady, onProblem }: { name: string; isReady: boolean; body: BodyOf<'post', '/api/v1/schedules/preview'>; onProblem: (problem: Problem | undefined) => void }) {
+export function Coming({ name, body, isReady, onProblem, onNeedsTicket }: ComingProps) {
   const [preview, setPreview] = useState<SchedulePreview>()
   const text = JSON.stringify({ ...body, name: name || undefined, runbook_id: body.runbook_id || undefined })
   useEffect(() => {
@@ -20,6 +28,9 @@ export function Coming({ name, body, isReady, onProblem }: { name: string; isRea
         (found) => {
           setPreview(found)
           onProblem(undefined)
+          // A preview with a ticket does not say whether it was needed.
+          const needsTicket = !!found.outlook?.needs_ticket
+          if (needsTicket || !whole['ticket_id']) onNeedsTicket(needsTicket)
         },
         (e: unknown) => {
           if (over.signal.aborted) return
@@ -33,7 +44,7 @@ export function Coming({ name, body, isReady, onProblem }: { name: string; isRea
       clearTimeout(timer)
       over.abort()
     }
-  }, [isReady, text, onProblem])
+  }, [isReady, text, onProblem, onNeedsTicket])
   return (
     <div className="field coming" aria-live="polite">
       <span className="label">Next runs</span>

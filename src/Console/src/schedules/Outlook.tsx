@@ -8,6 +8,8 @@ import { quorumText } from '../approvals/quorum'
 import { GrantRequestButton } from '../grants/GrantRequestButton'
 import { describeCoverage } from '../grants/grantText'
 
+const missingTicket = 'It can make changes, so the schedule needs a ticket.'
+
 const describeRecipients = (channels: readonly string[]) => (channels.length > 0 ? channels.join(', ') : 'nobody')
 
 /** Says where a schedule's runs start, whether they wait for approval, and who is notified when one fails. */
@@ -16,13 +18,16 @@ export function Outlook({ outlook, schedule, canLeave = false }: { outlook: Sche
   const { environment, approvals, problem, next_command: nextCommand, grant_offer: offer } = outlook
   return (
     <div className="stack tight" data-outlook>
-      {problem && <Note tone="wait" icon="waiting">A run started now would be denied: {problem}</Note>}
+      {problem && <Note tone="wait" icon="waiting">A run started now would be denied: {outlook.needs_ticket ? missingTicket : problem}</Note>}
       {approvals.length > 0 && !offer?.grant_id ? (
         <Note tone="wait" icon="waiting">
           Each run in {environment} waits for {count(approvals.length, 'approval')} ({[...new Set(approvals.map(quorumText))].join('; ')}). The request notifies {describeRecipients(outlook.approval_channels)}.
         </Note>
       ) : (
         !problem && <p>Runs start in {environment} {offer?.grant_id ? describeCoverage(offer) : 'without approval'}.</p>
+      )}
+      {schedule && approvals.length > 0 && !offer && !problem && (
+        <p className="small muted">To run unattended, a schedule needs a standing approval, which the active policy does not allow. The team preset does.</p>
       )}
       {offer?.problem && <p className="small muted">A standing approval cannot cover these runs. {offer.problem}</p>}
       {schedule && offer?.next_command && <GrantRequestButton trigger={{ schedule }} isPrimary />}

@@ -1,14 +1,16 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useRunbook } from '../api/queries'
-import { type Problem, put } from '../api/request'
+import { Problem, put } from '../api/request'
 import type { Schedule } from '../api/wire'
+import { useDraft, useDraftState, useDraftTexts } from '../design/drafts'
 import { Field, FormDialog, FormSection } from '../design/Form'
 import { sentence } from '../design/states'
 import { Inputs, valuesOf } from '../executions/Inputs'
 import { listChoices, toChoice } from '../executions/profiles'
 import { RunbookChoice } from '../executions/RunbookChoice'
 import { useDefaultEnvironment } from '../executions/useInferredEnvironment'
+import { listPublicNames } from '../executions/values'
 import { Coming } from './Coming'
 import { bodyOf, fieldsOf, problemsOf, type ScheduleFields } from './fields'
 import '../executions/sessions.css'
@@ -19,6 +21,7 @@ interface Entry {
   hint?: string
   choices?: readonly (readonly [value: string, text: string])[]
   lines?: boolean
+  isRequired?: boolean
 }
 
 const rule: Entry = { name: 'rule', label: 'Schedule type', choices: [['cron', 'Cron'], ['every', 'Fixed interval']] }
@@ -36,25 +39,28 @@ const about: readonly Entry[] = [
   { name: 'catch_up', label: 'Missed runs (while the server was down)', choices: [['skip', 'Skip them'], ['once', 'Start one catch-up run']] },
 ]
 const lateness: Entry = { name: 'max_lateness', label: 'Max catch-up delay (optional)', hint: 'Default: 1d' }
+const optionalTicket: Entry = { name: 'ticket_id', label: 'Ticket (optional)', hint: 'Default: SCHEDULE- followed by the schedule name' }
+const requiredTicket: Entry = { name: 'ticket_id', label: 'Ticket', hint: 'Without a ticket, the policy denies these runs', isRequired: true }
 const run: readonly Entry[] = [
   { name: 'only_reads', label: 'Steps to run', choices: [['', 'All steps'], ['yes', 'Read-only steps (to check that the runbook still works)']] },
   { name: 'validation_mode', label: 'Approval mode', choices: [['', 'Policy default'], ...['per_step', 'per_phase', 'critical_only', 'final_only'].map((m) => [m, sentence(m)] as const)] },
-  { name: 'ticket_id', label: 'Ticket (optional)', hint: 'Default: SCHEDULE- followed by the schedule name' },
   { name: 'reason', label: 'Reason (optional)', hint: 'Shown to approvers' },
 ]
 
 /** Adds a schedule, or changes the one that is given. Its dates are shown while it is filled in; what is wrong is said at its field. */
-export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedule; onClose: () => void; onDone: (saved: Schedule) => void }) {
+export function ScheduleForm({ schedule: current, onClose, onDone }: { schedule?: Schedule; onClose: () => void; onDone: (saved: Schedule) => void }) {
   const queries = useQueryClient()
-  const [fields, setFields] = useState(() => fieldsOf(schedule))
-  const [typed, setTyped] = useState<Record<string, string>>(() =>
-    Object.fromEntries(Object.entries(schedule?.inputs ?? {}).map(([name, value]) => [name, typeof value === 'string' ? value : JSON.stringify(value)])),
-  )
+  const draft = useDraft(`schedule/${current?.name ?? ''}`, current)
+  const schedule = draft.opened
+  const [fields, setFields] = useDraftState(draft, 'fields', () => fieldsOf(schedule))
   const [refused, setRefused] = useState<Problem>()
   const [previewed, setPreviewed] = useState<Problem>()
+  const [needsTicket, setNeedsTicket] = useState(false)
   const stored = useRunbook(fields.runbook_id || undefined)
   const runbook = stored.data?.runbook
   const inputs = runbook?.inputs ?? []
+  const storedInputs = Object.entries(schedule?.inputs ?? {}).map(([name, value]) => [name, typeof value === 'string' ? value : JSON.stringify(value)] as const)
+  const [typed, setTyped] = useDraftTexts(draft, 'inputs', Object.fromEntries(storedInputs), listPublicNames(inputs))
   const profiles = listChoices(runbook?.environments)
   // The API has a default profile only for a runbook with exactly one environment.
   const hasDefault = !runbook || runbook.environments?.length === 1
@@ -63,13 +69,16 @@ export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedul
   const profile = infers ? inferred.environment : fields.environment_profile
   const choice = toChoice(profile, runbook?.environments)
   const choices = [...new Set([...(hasDefault ? [''] : []), ...profiles, choice])].map((p) => [p, p || 'Runbook default'] as const)
-  const body = bodyOf({ ...fields, environment_profile: profile }, inputs.length > 0 ? valuesOf(inputs, typed) : (schedule?.inputs ?? {}))
+  const body = bodyOf({ ...fields, environment_profile: profile }, runbook ? valuesOf(inputs, typed) : (schedule?.inputs ?? {}))
+  // The server lets some existing schedules keep their default ticket while their runbook stays the same.
+  const lacksTicket = needsTicket && fields.runbook_id !== schedule?.runbook_id
   const wrong = problemsOf(refused ?? previewed, fields)
   const set = (name: keyof ScheduleFields, value: string) => {
     setRefused(undefined)
     setFields((f) => ({ ...f, [name]: value }))
   }
   const save = async () => {
+    if (lacksTicket && !fields.ticket_id.trim()) throw new Problem(400, { errors: { ticket_id: ['is required, because these runs make changes'] } })
     const saved = await put('/api/v1/schedules/{id}', { params: { path: { id: fields.name.trim() } }, body: { ...body, version: schedule?.version ?? 0 } })
     void queries.invalidateQueries({ queryKey: ['schedules'] })
     queries.setQueryData(['schedule', saved.name], saved)
@@ -80,10 +89,11 @@ export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedul
   )
   return (
     <FormDialog
+      draft={draft}
       wide
       title={schedule ? `Edit ${schedule.name}` : 'Add schedule'}
       verb={schedule ? 'Save' : 'Add'}
-      isReady={fields.name.trim() !== '' && fields.runbook_id !== '' && !inferred.isLoading}
+      isReady={fields.name.trim() !== '' && fields.runbook_id !== '' && !stored.isLoading && !inferred.isLoading}
       problem={wrong.other}
       save={save}
       onRefused={setRefused}
@@ -94,6 +104,7 @@ export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedul
         <RunbookChoice chosen={fields.runbook_id || undefined} onChoose={(id) => set('runbook_id', id ?? '')} />
         {wrong.at.runbook_id && fields.runbook_id && <span className="wrong">{wrong.at.runbook_id}</span>}
         {fields.runbook_id && <Field label="Environment" choices={choices} value={choice} problem={wrong.at.environment_profile} onChange={(value) => set('environment_profile', value)} />}
+        {field(needsTicket ? requiredTicket : optionalTicket)}
         <Inputs inputs={inputs} given={typed} onChange={setTyped} />
       </FormSection>
       <FormSection title="When to run it">
@@ -101,7 +112,7 @@ export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedul
         {field(fields.rule === 'cron' ? cron : every)}
         {fields.rule === 'cron' && fields.cron_days !== '' && field(days)}
         {field(about[0]!)}
-        <Coming name={fields.name.trim()} body={body} isReady={!stored.isLoading && !inferred.isLoading} onProblem={setPreviewed} />
+        <Coming name={fields.name.trim()} body={body} isReady={!stored.isLoading && !inferred.isLoading} onProblem={setPreviewed} onNeedsTicket={setNeedsTicket} />
       </FormSection>
       <FormSection title="Quiet hours, missed runs and approvals" collapsed={!schedule && [...about.slice(1), lateness, ...run].every(({ name }) => !wrong.at[name])}>
         {about.slice(1).map(field)}

@@ -5,6 +5,7 @@ import { post } from '../api/request'
 import { useMe } from '../api/session'
 import type { BreakGlass } from '../api/shapes'
 import { useBreakGlass } from '../approvals/glass'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Icon } from '../design/Icon'
 import { Empty, Mark, Note, Wrong } from '../design/Mark'
 import { lookOf, type StateLook } from '../design/states'
@@ -18,6 +19,13 @@ const looks: Record<string, StateLook> = {
   active: { word: 'Active', icon: 'glass', tone: 'bad' },
   expired: { word: 'Expired, needs review', icon: 'clock', tone: 'wait' },
   reviewed: { word: 'Reviewed', icon: 'completed', tone: 'ok' },
+}
+
+/** Only access that was active needs a review. */
+function getLook({ state, confirmed_at: confirmedAt, declined_by: declinedBy, requested_by: requestedBy }: BreakGlass): StateLook {
+  if (declinedBy) return { word: declinedBy === requestedBy ? 'Withdrawn' : 'Rejected', icon: 'cancelled', tone: 'calm' }
+  if (state === 'expired' && !confirmedAt) return { word: 'Expired unconfirmed', icon: 'clock', tone: 'calm' }
+  return lookOf(looks, state)
 }
 
 /** Emergency access: one admin asks, another confirms, an auditor closes it. */
@@ -55,16 +63,18 @@ function useChange() {
   }
 }
 
+const emptyRequest = { ticket_id: '', reason: '', hours: 1 }
+
 function Ask() {
   const change = useChange()
-  const [fields, setFields] = useState({ ticket_id: '', reason: '', hours: 1 })
+  const [fields, setFields] = useDraftState(useDraft('break-glass'), 'fields', emptyRequest)
   const [problem, setProblem] = useState<string>()
   const set = (part: Partial<typeof fields>) => setFields((f) => ({ ...f, ...part }))
   const ask = async () => {
     setProblem(undefined)
     try {
-      await change(post('/api/v1/break-glass', { body: fields }))
-      setFields({ ticket_id: '', reason: '', hours: 1 })
+      // Clear the form as soon as the request exists, so that another click cannot repeat it.
+      await change(post('/api/v1/break-glass', { body: fields }).then(() => setFields(emptyRequest)))
     } catch (e) {
       setProblem((e as Error).message)
     }
@@ -120,13 +130,22 @@ function Item({ glass }: { glass: BreakGlass }) {
   const me = useMe()
   const change = useChange()
   const id = glass.break_glass_id
+  const declineVerb = glass.requested_by === me.subject ? 'Withdraw' : 'Reject'
+  const decline = () =>
+    confirm({
+      title: `${declineVerb} the break-glass request for ${glass.ticket_id}?`,
+      effect: 'Nobody can confirm the request afterward.',
+      verb: declineVerb,
+      needsReason: false,
+      run: () => change(post('/api/v1/break-glass/{id}/decline', { params: { path: { id } }, body: {} })),
+    })
   return (
     <article className="panel inbox-item" data-break-glass={id}>
       <div className="row wrap">
         <strong className="inbox-ticket">
           <UserText>{glass.ticket_id}</UserText>
         </strong>
-        <Mark look={lookOf(looks, glass.state)} chip />
+        <Mark look={getLook(glass)} chip />
         {(glass.state === 'requested' || glass.state === 'active') && (
           <span className="muted">
             <Countdown to={glass.expires_at} /> left
@@ -151,7 +170,8 @@ function Item({ glass }: { glass: BreakGlass }) {
             Confirm
           </button>
         )}
-        {(glass.state === 'active' || glass.state === 'expired') && me.can('auditor') && (
+        {glass.state === 'requested' && me.can('admin') && <button type="button" className="button small" onClick={decline}>{declineVerb}</button>}
+        {glass.confirmed_at && glass.state !== 'reviewed' && me.can('auditor') && (
           <button
             type="button"
             className="button small"
@@ -183,6 +203,7 @@ function Item({ glass }: { glass: BreakGlass }) {
       <p className="small muted">
         {glass.is_login ? 'Issued by root for' : 'Requested by'} <PersonName subject={glass.requested_by} /> <Ago at={glass.requested_at} />
         {glass.confirmed_by && <>, confirmed by <PersonName subject={glass.confirmed_by} /></>}
+        {glass.declined_by && <>, declined by <PersonName subject={glass.declined_by} /></>}
         {glass.reviewed_by && <>, reviewed by <PersonName subject={glass.reviewed_by} />: <UserText>{glass.notes ?? ''}</UserText></>}
       </p>
       {glass.review_overdue && (

@@ -10,7 +10,7 @@ import { UserText } from '../workspace/UserText'
 import { confirm } from './confirm'
 import { useDoings } from './doing'
 import { Icon, type IconName } from '../design/Icon'
-import { formatRunName } from '../executions/profiles'
+import { formatRunName, formatRunTitle, isGeneratedTicket } from '../executions/profiles'
 import { pages } from './pages'
 import { setTheme } from './theme'
 import { outcomeLook } from '../design/outcomes'
@@ -130,6 +130,9 @@ function useEntries(query: string): { entries: Entry[]; isSearching: boolean } {
   const [sessions, runbooks] = isSearching ? [[], []] : [runs.data?.items ?? [], books.data?.items ?? []]
   const entries = useMemo<Entry[]>(() => {
     const number = /^#?(\d+)$/.exec(query.trim())?.[1]
+    const typed = query.trim().toLowerCase()
+    const named = sessions.map((s) => s.ticket_id).filter((id) => typed !== '' && !isGeneratedTicket(id) && id.toLowerCase().includes(typed))
+    const tickets = [...new Set(named)].slice(0, mostOfOthers)
     const open = (session: number) => () => void navigate({ to: '/executions/$id', params: { id: String(session) } })
     return [
       ...(number ? [{ id: 'number', icon: 'right' as const, name: `Run ${number}`, hint: 'open', run: open(Number(number)) }] : []),
@@ -143,8 +146,9 @@ function useEntries(query: string): { entries: Entry[]; isSearching: boolean } {
       { id: 'handoff', icon: 'assurance', name: 'SaaS worker handoff', hint: 'page', run: () => void navigate({ to: '/assurance', search: { part: 'handoff' } }) },
       ...sessions.map((s): Entry => {
         const look = outcomeLook(s) ?? lookOf(sessionLooks, s.state)
-        return { isFound: true, id: `s${s.session_id}`, icon: look.icon, name: `${formatRunName(s)} · ${s.title ?? s.runbook_id}`, hint: `run ${s.session_id} · ${look.word}`, run: open(s.session_id) }
+        return { isFound: true, id: `s${s.session_id}`, icon: look.icon, name: `${formatRunName(s)} · ${formatRunTitle(s)}`, hint: `run ${s.session_id} · ${look.word}`, run: open(s.session_id) }
       }),
+      ...tickets.map((id): Entry => ({ isFound: true, id: `t-${encodeURIComponent(id)}`, icon: 'search', name: id, hint: 'ticket', run: () => void navigate({ to: '/tickets', search: { id } }) })),
       ...(isSearching || !text.trim() ? [] : (hosts.data?.items ?? [])).map((h): Entry => ({ isFound: true, id: `h-${h.name}`, icon: 'hosts', name: h.name, hint: `host · ${h.environment}`, run: () => void navigate({ to: '/hosts/$name', params: { name: h.name } }) })),
       ...(isSearching || !text.trim() ? [] : (people.data?.items ?? [])).map((p): Entry => ({ isFound: true, id: `p-${p.name}`, icon: 'person', name: p.name, hint: 'user · view runs', run: () => void navigate({ to: '/executions', search: { by: p.name } }) })),
       ...runbooks.map((r): Entry => ({ isFound: true, id: r.runbook_id, icon: 'runbooks', name: `Start ${r.title}`, hint: r.runbook_id, run: () => void navigate({ to: '/executions/new', search: { runbook: r.runbook_id } }) })),

@@ -52,7 +52,7 @@ export function SignInPage({ keepsPage }: { keepsPage: boolean }) {
         )}
         {ended && !problem && !issuerAway && (
           <Note tone="wait" icon="clock">
-            Your sign-in has expired. Sign in again to continue where you left off.
+            You were signed out, because your sign-in expired or an admin changed your account. Sign in again to continue where you left off.
             {keepsPage && ' What you typed stays in this tab, so come back here afterward.'}
           </Note>
         )}

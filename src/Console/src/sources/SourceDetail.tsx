@@ -8,6 +8,7 @@ import type { Source } from '../api/shapes'
 import { Visible } from '../design/Command'
 import { Copy } from '../design/Copy'
 import { Note, WrongNote } from '../design/Mark'
+import { count } from '../design/text'
 import { Ago } from '../design/Time'
 import { PersonName } from '../people/names'
 import { confirm } from '../shell/confirm'
@@ -126,7 +127,7 @@ function Facts({ source }: { source: Source }) {
             <>
               <span className="mono">{state.commit.id.slice(0, 8)}</span> <UserText>{state.commit.subject}</UserText>,
               by <UserText>{state.commit.author}</UserText>, synced{' '}
-              {state.taken_at && <Ago at={state.taken_at} />}: {state.runbooks} runbooks
+              {state.taken_at && <Ago at={state.taken_at} />}: {count(state.runbooks, 'runbook')}
             </>
           ) : (
             'not synced yet'

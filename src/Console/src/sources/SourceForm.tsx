@@ -3,6 +3,7 @@ import { useState } from 'react'
 import { type Problem, put } from '../api/request'
 import type { Source } from '../api/shapes'
 import { CredentialPicker } from '../credentials/CredentialPicker'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Field, FormDialog, FormSection } from '../design/Form'
 import { problemsOf as atFields } from '../design/problems'
 
@@ -23,9 +24,11 @@ const textOf = (source: Source | undefined) => ({
 })
 
 /** Adds a source, or changes the one that is given. */
-export function SourceForm({ source, onClose, onDone }: { source?: Source; onClose: () => void; onDone: (source: Source) => void }) {
+export function SourceForm({ source: current, onClose, onDone }: { source?: Source; onClose: () => void; onDone: (source: Source) => void }) {
   const queries = useQueryClient()
-  const [fields, setFields] = useState(() => textOf(source))
+  const draft = useDraft(`source/${current?.name ?? ''}`, current)
+  const source = draft.opened
+  const [fields, setFields] = useDraftState(draft, 'fields', () => textOf(source))
   const [refused, setRefused] = useState<Problem>()
   const wrong = atFields(refused, fields, { ofCode: { unknown_credential: 'credential' } })
   const save = async () => {
@@ -41,6 +44,7 @@ export function SourceForm({ source, onClose, onDone }: { source?: Source; onClo
   const areUnused = (...names: (keyof typeof fields)[]) => names.every((name) => fields[name] === '' && !wrong.at[name])
   return (
     <FormDialog
+      draft={draft}
       wide
       title={source ? `Edit ${source.name}` : 'Add repository'}
       verb={source ? 'Save' : 'Add'}
@@ -56,7 +60,7 @@ export function SourceForm({ source, onClose, onDone }: { source?: Source; onClo
         <Field label="Branch or tag" mono {...bind('ref')} />
         <Field label="Directory (optional)" mono hint="Default: the whole repository" {...bind('path')} />
         <CredentialPicker label="Credential (optional)" hint="A credential with read access: a token, user:token or an SSH key" {...bind('credential')} />
-        {(/^ssh:|^[^/]+@[^/]+:/.test(fields.url.trim()) || !areUnused('host_keys')) && <Field label="Host keys (SSH only)" lines hint="One per line, in known_hosts format without the hostname" {...bind('host_keys')} />}
+        {(/^ssh:|^[^/]+@[^/]+:/.test(fields.url.trim()) || !areUnused('host_keys')) && <Field label="Host keys (SSH only)" lines hint="One per line, as ssh-keyscan prints them" {...bind('host_keys')} />}
       </FormSection>
       <FormSection title="Sync hosts from an inventory" collapsed={areUnused('inventory', 'environment', 'user', 'key_credential', 'adopt')}>
         <Field label="Inventory (optional)" mono hint="Path to an inventory file in the repository" {...bind('inventory')} />

@@ -5,6 +5,7 @@ import { useMe } from '../api/session'
 import type { Source } from '../api/shapes'
 import { Chip, Empty } from '../design/Mark'
 import { type Column, Table } from '../design/Table'
+import { count } from '../design/text'
 import { Ago } from '../design/Time'
 import { Add, ListPage } from '../shell/ListPage'
 import { UserText } from '../workspace/UserText'
@@ -48,7 +49,7 @@ const columns: Column<Source>[] = [
           {s.state.problem.commit ? 'Latest commit rejected' : 'Sync failed'}
         </Chip>
       ) : (
-        <span className="muted">{s.state?.runbooks ?? 0} runbooks</span>
+        <span className="muted">{count(s.state?.runbooks ?? 0, 'runbook')}</span>
       ),
   },
   { name: 'Updated', className: 'wide', look: 'muted', cell: (s) => <Ago at={s.state?.taken_at ?? s.updated_at} /> },

@@ -8,7 +8,7 @@ import { WrongNote } from '../design/Mark'
 import { Panel } from '../design/Panel'
 import { type Column, Table } from '../design/Table'
 import { Ago } from '../design/Time'
-import { formatRunName } from '../executions/profiles'
+import { formatRunName, formatRunTitle } from '../executions/profiles'
 import { RunState } from '../executions/RunState'
 import { More } from '../shell/ListPage'
 import { Asker } from '../workspace/Asker'
@@ -42,7 +42,7 @@ const columns: Column<Session>[] = [
     cell: (run) => (
       <>
         <Link to="/executions/$id" params={{ id: String(run.session_id) }} data-row className="row-link">
-          <UserText>{run.title ?? run.runbook_id}</UserText>
+          <UserText>{formatRunTitle(run)}</UserText>
         </Link>
         <div className="small muted change-context">
           <UserText>{formatRunName(run)}</UserText>

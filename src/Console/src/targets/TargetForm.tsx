@@ -2,6 +2,7 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { Problem } from '../api/request'
 import { CredentialPicker } from '../credentials/CredentialPicker'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Field, FormDialog, FormSection } from '../design/Form'
 import { assignErrors, type FormField, isVisible, listSections, toFormValues, toRequestBody } from './fields'
 import type { FormValues, Target, TargetKind } from './kind'
@@ -15,28 +16,29 @@ interface TargetFormProps<T extends Target> {
 }
 
 /** Adds or edits a target. The inputs follow from the kind's fields. */
-export function TargetForm<T extends Target>({ kind, target, onClose, onDone }: TargetFormProps<T>) {
+export function TargetForm<T extends Target>({ kind, target: current, onClose, onDone }: TargetFormProps<T>) {
   const queries = useQueryClient()
-  const [values, setValues] = useState(() => toFormValues(kind, target))
-  // Keep the version that the form was opened with, so that saving detects another admin's change.
-  const [version] = useState(target?.version ?? 0)
+  const draft = useDraft(`${kind.noun}/${current?.name ?? ''}`, current)
+  const target = draft.opened
+  const [values, setValues] = useDraftState(draft, 'values', () => toFormValues(kind, target))
   const [refusal, setRefusal] = useState<Problem>()
   const errors = assignErrors(kind, refusal, values)
   const name = values['name']?.trim() ?? ''
   const bind = (field: string): Binding => ({
     value: values[field] ?? '',
     problem: errors.at[field],
-    onChange: (value) => setValues((current) => ({ ...current, [field]: value })),
+    onChange: (value) => setValues((earlier) => ({ ...earlier, [field]: value, ...kind.deriveValues?.(field, value) })),
   })
   const isUntouched = (field: FormField) => values[field.name] === field.initial && !errors.at[field.name]
   const save = async () => {
-    const saved = await kind.save(name, toRequestBody(kind, values, version))
+    const saved = await kind.save(name, toRequestBody(kind, values, target?.version ?? 0, toFormValues(kind, target)))
     void queries.invalidateQueries({ queryKey: [kind.listKey] })
     queries.setQueryData([kind.itemKey, saved.name], saved)
     onDone(saved)
   }
   return (
     <FormDialog
+      draft={draft}
       wide
       title={target ? `Edit ${target.name}` : `Add ${kind.noun}`}
       verb={target ? 'Save' : 'Add'}

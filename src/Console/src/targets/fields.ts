@@ -94,10 +94,13 @@ function parseValue(field: FormField, text: string): unknown {
 }
 
 /** Builds the request that saves a target. `version` is the version to replace, or 0 to add the target. */
-export function toRequestBody<T extends Target>(kind: TargetKind<T>, values: FormValues, version: number): Record<string, unknown> {
+export function toRequestBody<T extends Target>(kind: TargetKind<T>, values: FormValues, version: number, opened = values): Record<string, unknown> {
   const body: Record<string, unknown> = { version }
-  for (const field of listFields(kind).filter((candidate) => isVisible(candidate, values)))
-    body[field.name] = parseValue(field, values[field.name] ?? '') ?? field.getDefault?.(values)
+  for (const field of listFields(kind).filter((candidate) => isVisible(candidate, values))) {
+    // Clearing a list selects its default. One that was already empty stays so, because the default can grant access.
+    const hasServerDefault = !!field.hasServerDefault || (field.initial !== '' && opened[field.name] !== '')
+    body[field.name] = parseValue({ ...field, hasServerDefault }, values[field.name] ?? '') ?? field.getDefault?.(values)
+  }
   return body
 }
 

@@ -91,6 +91,8 @@ export interface FieldInput {
 export interface TargetKind<T extends Target> extends TargetUsage {
   /** The kind's name in the API and in sentences. */
   noun: string
+  /** Returns the values of other fields that follow from an edit. */
+  deriveValues?: (field: string, text: string) => FormValues | undefined
   /** The title of the list. */
   title: string
   listPath: '/hosts' | '/clusters' | '/databases' | '/clouds'

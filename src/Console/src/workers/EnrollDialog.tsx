@@ -4,6 +4,7 @@ import type { WorkerEnrollment } from '../api/wire'
 import { Command } from '../design/Command'
 import { Copy } from '../design/Copy'
 import { Dialog } from '../design/Dialog'
+import { useDraft, useDraftState } from '../design/drafts'
 import { Field, FormDialog } from '../design/Form'
 import { Icon } from '../design/Icon'
 import { Note } from '../design/Mark'
@@ -24,8 +25,9 @@ async function enroll(workerId: string): Promise<Enrolled> {
 
 /** Issues a certificate for a new worker and shows how to start it. `registered` has the IDs that are already in use. */
 export function EnrollDialog({ registered, onClose }: { registered: readonly string[]; onClose: () => void }) {
-  const [workerId, setWorkerId] = useState('')
-  const [environments, setEnvironments] = useState('dev')
+  const draft = useDraft('worker')
+  const [workerId, setWorkerId] = useDraftState(draft, 'name', '')
+  const [environments, setEnvironments] = useDraftState(draft, 'environments', 'dev')
   const [refused, setRefused] = useState<Problem>()
   const [enrolled, setEnrolled] = useState<Enrolled>()
   if (enrolled) return <Instructions enrolled={enrolled} environments={environments} onClose={onClose} />
@@ -33,7 +35,7 @@ export function EnrollDialog({ registered, onClose }: { registered: readonly str
   const name = workerId.trim()
   const taken = registered.includes(name) ? 'A worker with this name is already registered. Choose another name, or unregister that worker first.' : undefined
   return (
-    <FormDialog title="Enroll a worker" verb="Create certificate" isReady={name !== '' && !taken} problem={wrong.other} save={async () => setEnrolled(await enroll(name))} onRefused={setRefused} onClose={onClose}>
+    <FormDialog draft={draft} title="Enroll a worker" verb="Create certificate" isReady={name !== '' && !taken} problem={wrong.other} save={async () => setEnrolled(await enroll(name))} onRefused={setRefused} onClose={onClose}>
       <p className="muted">A worker runs steps on a machine in your network. It connects to Cavra with a client certificate and needs no inbound ports.</p>
       <Field label="Name" mono first hint="Letters, digits, dots, dashes and underscores, such as db-east-1" value={workerId} onChange={setWorkerId} problem={taken ?? wrong.at.worker_id} />
       <Field label="Environments" hint="This choice only affects the worker’s start command. The worker’s certificate is valid for all environments." choices={['dev', 'staging', 'prod', 'dev,staging'].map((e) => [e, e.replace(',', ' and ')])} value={environments} onChange={setEnvironments} />

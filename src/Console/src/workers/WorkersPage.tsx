@@ -9,7 +9,7 @@ import { Empty, Mark, Note } from '../design/Mark'
 import { lookOf, plain, sentence, workerLooks } from '../design/states'
 import { count } from '../design/text'
 import { Ago } from '../design/Time'
-import { formatProfile, formatRunName } from '../executions/profiles'
+import { formatProfile, formatRunName, formatRunTitle } from '../executions/profiles'
 import { confirm } from '../shell/confirm'
 import { Add } from '../shell/ListPage'
 import { PageProblem } from '../shell/PageProblem'
@@ -123,7 +123,7 @@ function Running({ worker, running }: { worker: Worker; running: Session[] }) {
             </bdi>
           </Link>{' '}
           <bdi className="muted">
-            <UserText>{r.title ?? r.runbook_id}</UserText>
+            <UserText>{formatRunTitle(r)}</UserText>
           </bdi>
         </li>
       ))}

@@ -1,6 +1,7 @@
-import { useEffect, useRef, useState } from 'react'
+import { useEffect, useRef } from 'react'
 import { useMe } from '../api/session'
 import { Visible } from '../design/Command'
+import { useDraftText } from '../design/drafts'
 import { Wrong } from '../design/Mark'
 import { Ago, timeOfDay } from '../design/Time'
 import { PersonName } from '../people/names'
@@ -75,7 +76,7 @@ function Entry({ session, comment, mine }: { session: number; comment: Comment; 
 }
 
 function Write({ session, writing }: { session: number; writing: boolean }) {
-  const [text, setText] = useState('')
+  const [text, setText] = useDraftText(`comment/${session}`)
   const { add } = useCommenting(session)
   const field = useRef<HTMLTextAreaElement>(null)
   useEffect(() => {

@@ -5,7 +5,7 @@ import type { Session, Why } from '../api/shapes'
 import { Chip, Environment, Mark } from '../design/Mark'
 import { blockedLook, needsAnswer, runLook } from '../design/states'
 import { Ago } from '../design/Time'
-import { formatProfile, isGeneratedTicket } from '../executions/profiles'
+import { formatProfile, formatRunTitle, isGeneratedTicket } from '../executions/profiles'
 import { Actions } from './Actions'
 import { Asker } from './Asker'
 import { Cause } from './Cause'
@@ -72,7 +72,7 @@ export function Header({ session, stream, isPast, wait, comments, onError, onCom
 }
 
 function Title({ session }: { session: Session }) {
-  const title = <UserText>{session.recap?.headline ?? session.title ?? session.runbook_id}</UserText>
+  const title = <UserText>{formatRunTitle(session)}</UserText>
   // Commands and undo runs have no saved runbook.
   if (session.runbook_id === 'command' || session.runbook_id === 'undo') return title
   return <Link to="/runbooks/$id" params={{ id: session.runbook_id }} search={{ version: session.runbook_version }}>{title}</Link>

@@ -5,7 +5,6 @@ import { post } from '../api/request'
 import type { UndoChoice } from '../api/wire'
 import { Command } from '../design/Command'
 import { Dialog } from '../design/Dialog'
-import { Wrong } from '../design/Mark'
 import { UserText } from './UserText'
 
 const MAX_TARGETS = 4
@@ -53,14 +52,13 @@ function UndoDialog({ ticket, onClose }: { ticket: string; onClose: () => void }
     </>
   )
   return (
-    <Dialog title={`Undo the changes of ${ticket}?`} onClose={onClose} footer={footer} wide>
+    <Dialog title={`Undo the changes of ${ticket}?`} onClose={onClose} footer={footer} problem={(offer.error ?? start.error)?.message} wide>
       <p className="muted">A new run previews what it would restore. Nothing changes until that preview is approved.</p>
       {offer.data && <Changes changes={offer.data.changes} pending={offer.isPlaceholderData ? picks : {}} onPick={pick} />}
       <div className="field">
         <label htmlFor={reasonId}>Reason</label>
         <textarea id={reasonId} className="input" data-first maxLength={1000} value={reason} onChange={(event) => setReason(event.target.value)} />
       </div>
-      <Wrong>{(offer.error ?? start.error)?.message}</Wrong>
     </Dialog>
   )
 }

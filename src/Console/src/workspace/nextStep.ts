@@ -8,6 +8,8 @@ export function describeNextStep(run: Session): string | undefined {
   const isUnknown = step?.outcome === 'unknown'
   if (run.state === 'failed') {
     if (isUnknown) return 'Check on the target whether the step took effect before you run it again.'
+    if (run.recap?.outcome === 'partly_applied' && run.undoable_until && !run.undone_by)
+      return 'Some changes remain. If a service is down, select Undo first. Then fix the cause, and run it again.'
     if (hasError(step) && run.runbook_id === 'command') return 'Fix the cause, then run the command again from Home.'
     return hasError(step) ? 'Fix the cause, then run it again.' : undefined
   }

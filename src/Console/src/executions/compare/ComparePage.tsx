@@ -172,18 +172,14 @@ const Steps = ({ steps, a, b }: { steps: StepPair[]; a: Session; b: Session }) =
   <table className="table">
     <Heads first="Step" a={a} b={b} />
     <tbody>
-      {steps.map((step) => (
-        <tr key={step.number}>
+      {steps.map((step, index) => (
+        <tr key={index}>
           <th scope="row">
             {step.number}. <UserText>{(step.b ?? step.a)!.name}</UserText>
           </th>
           {[step.a, step.b].map((one, n) => (
             <td key={n} className={one?.state === 'failed' ? 'tone-bad' : ''}>
-              {one && one.name !== (step.b ?? step.a)!.name && (
-                <>
-                  <UserText>{one.name}</UserText>:{' '}
-                </>
-              )}
+              {one?.hosts?.length === 1 && <><UserText>{one.hosts[0]!.host}</UserText>: </>}
               {stepText(one)}
             </td>
           ))}
@@ -231,8 +227,8 @@ function Outputs({ a, b }: { a: Session; b: Session }) {
       </header>
       {read.isPending && <p className="inside muted">Loading…</p>}
       {read.error && <p className="inside tone-bad">{read.error.message}</p>}
-      {different.map((output) => (
-        <section key={output.number} aria-label={`Output of step ${output.number}`}>
+      {different.map((output, index) => (
+        <section key={index} aria-label={`Output of step ${output.number}`}>
           <h3>
             {output.number}. <UserText>{output.name}</UserText>
             {output.cut && <span className="muted small"> only the first {mostOutput / 1024} KiB was compared; open the runs for the rest</span>}

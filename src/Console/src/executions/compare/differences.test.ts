@@ -14,6 +14,12 @@ it('puts what is different before what is equal', () => {
   expect(split(inputs).equal.map((i) => i.name)).toEqual(['path'])
 })
 
+it('pairs the steps of the same host, whatever their numbers are', () => {
+  const on = (host: string, more: Partial<Step> = {}) => step({ hosts: [{ host }], ...more } as Partial<Step>)
+  const pairs = stepPairs(run([on('web-1'), on('web-2', { exit_code: 1 })]), run([on('web-2')]))
+  expect(pairs.map(({ a, b }) => [a?.hosts?.[0]?.host, b?.hosts?.[0]?.host])).toEqual([['web-2', 'web-2'], ['web-1', undefined]])
+})
+
 it('takes steps for different by their end or a duration worth a look', () => {
   const different = (a: Step[], b: Step[]) => stepPairs(run(a), run(b)).map((s) => s.different)
   const others = [step({ execution_ms: 2400 }), step({ execution_ms: 9000 }), step({ exit_code: 1 })]

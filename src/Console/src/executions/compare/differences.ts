@@ -42,12 +42,38 @@ export interface StepPair {
   different: boolean
 }
 
-export const stepPairs = (a: Session, b: Session): StepPair[] =>
-  Array.from({ length: Math.max(a.steps.length, b.steps.length) }, (_, n) => {
-    const [one, other] = [a.steps[n], b.steps[n]]
-    const same = one && other && one.name === other.name && one.state === other.state && one.exit_code === other.exit_code
-    return { number: n + 1, a: one, b: other, different: !same || isSlower(one.execution_ms, other.execution_ms) }
+/** A rolling update repeats a step for each batch of hosts, so its number can differ between runs. */
+const keyOf = (step: Step) => JSON.stringify([step.name, step.hosts?.map(({ host }) => host) ?? []])
+
+/** Pairs the steps that have the same name and hosts, and then those whose name is unique in both runs. */
+function matchSteps(a: readonly Step[], b: readonly Step[]): Map<number, number> {
+  const unused = new Map<string, number[]>()
+  a.forEach((step, index) => unused.set(keyOf(step), [...(unused.get(keyOf(step)) ?? []), index]))
+  const findOnly = (steps: readonly Step[], name: string) => {
+    const index = steps.findIndex((step) => step.name === name)
+    return index >= 0 && index === steps.findLastIndex((step) => step.name === name) ? index : undefined
+  }
+  const matches = new Map<number, number>()
+  b.forEach((step, index) => {
+    const match = unused.get(keyOf(step))?.shift() ?? (findOnly(b, step.name) === undefined ? undefined : findOnly(a, step.name))
+    if (match !== undefined) matches.set(index, match)
   })
+  return matches
+}
+
+/** Lists the second run's steps, and then those that only the first has. */
+export function stepPairs(a: Session, b: Session): StepPair[] {
+  const matches = matchSteps(a.steps, b.steps)
+  const matched = new Set(matches.values())
+  const pair = (number: number, one: Step | undefined, other: Step | undefined): StepPair => {
+    const same = one && other && one.state === other.state && one.exit_code === other.exit_code
+    return { number, a: one, b: other, different: !same || isSlower(one.execution_ms, other.execution_ms) }
+  }
+  return [
+    ...b.steps.map((step, index) => pair(index + 1, a.steps[matches.get(index) ?? -1], step)),
+    ...a.steps.flatMap((step, index) => (matched.has(index) ? [] : [pair(index + 1, step, undefined)])),
+  ]
+}
 
 /** Whether two durations are worth a look: by a quarter, and by more than a second. */
 const isSlower = (a: number | null | undefined, b: number | null | undefined) =>

@@ -1,6 +1,7 @@
 import { api } from '../../api/request'
-import type { Session } from '../../api/shapes'
+import type { Session, Step } from '../../api/shapes'
 import { spans } from '../../workspace/ansi'
+import { stepPairs } from './differences'
 
 /** Bytes of a step's output that are compared. */
 export const mostOutput = 128 * 1024
@@ -24,9 +25,9 @@ const withoutColours = (text: string) =>
     .map((line) => spans(line).map((s) => s.text).join(''))
     .join('\n')
 
-async function outputOf(run: Session, number: number, signal: AbortSignal): Promise<{ text: string; cut: boolean }> {
-  if (!run.steps[number - 1]?.started_at) return { text: '', cut: false }
-  const params = { path: { id: run.session_id, step: number }, query: { limit: mostOutput } }
+async function outputOf(run: Session, step: Step | undefined, signal: AbortSignal): Promise<{ text: string; cut: boolean }> {
+  if (!step?.started_at) return { text: '', cut: false }
+  const params = { path: { id: run.session_id, step: step.step_number }, query: { limit: mostOutput } }
   const { data, response } = await api.GET('/api/v1/executions/{id}/steps/{step}/output', { params, parseAs: 'text', signal })
   return { text: withoutColours(data ?? ''), cut: Number(response.headers.get('X-Output-Total') ?? 0) > mostOutput }
 }
@@ -34,10 +35,9 @@ async function outputOf(run: Session, number: number, signal: AbortSignal): Prom
 /** What the steps of two runs printed, a step at a time. */
 export async function outputPairs(a: Session, b: Session, signal: AbortSignal): Promise<OutputPair[]> {
   const pairs: OutputPair[] = []
-  const steps = Math.min(mostSteps, Math.max(a.steps.length, b.steps.length))
-  for (let number = 1; number <= steps; number++) {
-    const [one, other] = await Promise.all([outputOf(a, number, signal), outputOf(b, number, signal)])
-    const { name } = (b.steps[number - 1] ?? a.steps[number - 1])!
+  for (const { number, a: first, b: second } of stepPairs(a, b).slice(0, mostSteps)) {
+    const [one, other] = await Promise.all([outputOf(a, first, signal), outputOf(b, second, signal)])
+    const { name } = (second ?? first)!
     if (one.text || other.text) pairs.push({ number, name, a: one.text, b: other.text, cut: one.cut || other.cut })
   }
   return pairs
