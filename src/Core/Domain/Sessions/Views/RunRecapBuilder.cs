@@ -38,8 +38,10 @@ internal static class RunRecapBuilder
         if (session.Plan.RunbookId != AdHocCommand.RunbookId) return null;
         if (session.Approvals.FirstOrDefault(approval => !approval.Request.Automatic)?.Request is not { } request) return null;
         if (ApprovalHeadlineBuilder.Build(request).Text is not { } headline) return null;
-        var changes = session.Steps.Where(step => IsChange(session, step));
-        return changes.All(step => request.StepNumbers.Contains(step.Number)) ? headline : null;
+        // Every commit asks, and a queue on many hosts has thousands of steps.
+        if (request.StepNumbers.Length == session.Steps.Length) return headline;
+        var covered = request.StepNumbers.ToHashSet();
+        return session.Steps.All(step => covered.Contains(step.Number) || !IsChange(session, step)) ? headline : null;
     }
 
     /// <summary>A run does not know whether it was undone, so readers add that outcome.</summary>
