@@ -6,7 +6,7 @@ namespace Cavra.Actors.ApiHost.Tests.Approvals;
 /// <summary>Two prod hosts with a backup job and a repair, which one webhook starts.</summary>
 internal sealed class UnattendedFleet(StandingScenario scenario) : IAsyncDisposable
 {
-    public const string Backup = "{hosts: team=payments, command: [touch, /srv/backup], irreversible: true}";
+    public const string Backup = "{hosts: team=payments, command: [touch, /srv/backup], irreversible: true, preview: none}";
     private const string Heal = """{hosts: "{{inputs.host}}", command: [systemctl, restart, app], irreversible: true}""";
 
     private TestApiResponse _hook = null!;

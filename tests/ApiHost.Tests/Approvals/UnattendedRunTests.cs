@@ -101,7 +101,7 @@ public sealed class UnattendedRunTests(ApiFixture fixture)
     [Fact]
     public async Task SelectorThatDropsOneStepOfAHost_DoesNotCoverItsOtherSteps()
     {
-        const string Cleanup = "\n  - {hosts: team=payments, command: [touch, /srv/clean], irreversible: true}";
+        const string Cleanup = "\n  - {hosts: team=payments, command: [touch, /srv/clean], irreversible: true, preview: none}";
         await using var fleet = await UnattendedFleet.CreateAsync(fixture.CreateTenant(), UnattendedFleet.Backup + Cleanup);
         await fleet.GrantAsync("backup");
 

@@ -24,7 +24,7 @@ internal static partial class AssembledScriptSamples
     [
         "inspect", "save", "save file", "save trees", "restore", "observe", "undo", "sources", "check", "list", "limit", "open", "edit", "upload",
         "guard", "guard undo", "guarded undo", "inspection", "host test", "compose save", "compose list", "compose limit",
-        "git list", "git save", "git pull", "merging undo",
+        "git list", "git save", "git pull", "merging undo", "per-file limit",
         "become", "typed sudo", "prompt", "search", "pipeline",
     ];
 
@@ -91,6 +91,8 @@ internal static partial class AssembledScriptSamples
             "compose limit" => ProbeScript.CreateLimitedStep(compose),
             "git list" => ProbeScript.CreateListStep(
                 saved with { HostChange = new() { Probe = new() { Command = CreateScript("git pull"), Level = ProgramSet.All.ToStored() } } }),
+            "per-file limit" => ProbeScript.CreateLimitedStep(
+                saved with { HostChange = new() { Probe = new() { Command = CreateScript("gzip /a/*"), Level = ProgramSet.All.ToStored() } } }),
             "git save" => HostChangeScript.CreateStep(
                 saved with { HostChange = new() { Items = [new("checkout", "/srv/shop")], IsExpandedOnHost = true } }, "1-0", Host, isRollback: false),
             "git pull" => saved with { Command = CreateScript("git pull && true") },

@@ -10,7 +10,8 @@ public sealed partial class HostApprovalSystemTests
         var run = await Site.StartAsync("hosts: signed\nsteps: [{command: sed -i s/old/new/ /srv/plain/a.conf}]");
         await Site.WaitForAsync(run, "waiting_for_approval");
         var review = await Site.RunCliAsync("approvals", $"{run}");
-        review.ShouldMention("can be undone ... +mode=new");
+        review.ShouldContain("can be undone");
+        review.ShouldContain("+mode=new");
         review.ShouldNotContain("Estimate");
         review.ShouldNotContain("rollback auto");
         await Site.RunOnWebAsync("echo other=old >>/srv/plain/a.conf");

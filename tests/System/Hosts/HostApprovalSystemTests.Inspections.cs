@@ -49,16 +49,18 @@ public sealed partial class HostApprovalSystemTests
     }
 
     [Theory]
-    [InlineData("sudo sed -i s/old/new/ /srv/seen/{{item}}.conf", true)]
-    [InlineData("sudo sed -i s/old/new/ /srv/seen/{{item}}.conf && sudo sync", null)]
-    public async Task Estimate_OfALoop_IsCompleteOnlyIfItCoversTheWholeCommand(string command, bool? isComplete)
+    [InlineData("sudo sed -i s/old/new/ /srv/seen/a.conf", true)]
+    [InlineData("sudo sed -i s/old/new/ /srv/seen/a.conf && sudo sync", null)]
+    public async Task Estimate_OfACleanup_IsCompleteOnlyIfItCoversTheWholeCommand(string command, bool? isComplete)
     {
         await Site.RunOnWebAsync(InspectedFiles);
-        var table = new CallerTable(Site.Installation, Site.Client, "hosts", "web-1") { RunbookRollback = "irreversible: true, for_each: [a]" };
+        var run = await Site.StartAsync(
+            $"hosts: web-1\nsteps: [{{command: sudo touch /srv/seen/flag}}, {{command: {command}, irreversible: true, always: true}}]");
 
-        var (_, request, _) = await table.RunAsync("runbook", command);
+        var waiting = await Site.WaitForAsync(run, "waiting_for_approval");
 
-        ((bool?)request["steps"]![0]!["inspection"]!["is_complete_estimate"]).ShouldBe(isComplete);
+        ((bool?)waiting["steps"]![1]!["inspection"]!["is_complete_estimate"]).ShouldBe(isComplete);
+        await Site.ApproveAsync(run, "completed");
     }
 
     [Fact]

@@ -122,7 +122,8 @@ public sealed record ProbeCall(
         if (Impacts is not [{ Kind: HostImpacts.Deletion }, ..])
             return false;
         var stepImpacts = changes.Where(step => step.HostNames.Contains(host))
-            .SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts);
+            .SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts)
+            .Where(impact => impact.Kind is not (HostImpacts.Service or HostImpacts.Signal) && PathStarts.Any(impact.Overlaps));
         return LaterImpacts.Concat(stepImpacts).Any(impact => !impact.IsCleanup);
     }
 
