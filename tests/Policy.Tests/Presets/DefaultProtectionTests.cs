@@ -96,7 +96,7 @@ public sealed class DefaultProtectionTests
     [InlineData(EnvironmentProfile.DevFlex)]
     public void ScheduledRun_GetsBoth_OnlyIfItWaitsForAPerson(EnvironmentProfile profile)
     {
-        var request = CreateRequest(profile, Edit) with { IsUnattended = true };
+        var request = CreateRequest(profile, "{hosts: web-1, command: [touch, /srv/a], confidence_score: 0.99}") with { IsUnattended = true };
 
         var plan = TeamPlanFixture.Compile(request);
 

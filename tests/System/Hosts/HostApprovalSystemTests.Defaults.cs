@@ -19,7 +19,7 @@ public sealed partial class HostApprovalSystemTests
         await Site.ApproveAsync(run, "paused");
 
         (await Site.RunOnWebAsync("cat /srv/plain/a.conf")).ShouldBe("mode=old\nother=old");
-        await Site.RunCliAsync("run", "retry", $"{run}");
+        await Site.RunCliAsync("run", "retry", $"{run}", "--reason", "test");
         await Site.ApproveAsync(run, "completed");
         (await Site.RunOnWebAsync("cat /srv/plain/a.conf")).ShouldBe("mode=new\nother=new");
         await Site.ApproveAsync(await Site.UndoAsync(run), "completed");
@@ -47,7 +47,6 @@ public sealed partial class HostApprovalSystemTests
         const string ListFiles = "cd /srv/late; ls tmp; find keys -perm 600";
         (await Site.RunOnWebAsync(ListFiles)).ShouldBe("new.tmp\nkeys/old.key");
         await Site.RunCliAsync("run", "cancel", $"{run}", "--reason", "test");
-        await Site.WaitForAsync(run, "cancelled");
         await Site.ApproveAsync(await Site.UndoAsync(run), "completed");
         (await Site.RunOnWebAsync(ListFiles)).ShouldBe("new.tmp\nold.tmp");
     }

@@ -54,7 +54,8 @@ internal sealed class BusyTreeGenerator(Random random)
             return [Pick(Cleanups) + Pick("", " && df @")];
         var first = Pick(kind == BusyJobKind.Whole ? WholeChanges : Cleanups);
         var next = Pick(Dependents);
-        return random.Next(3) == 0 ? [first, next] : [first + Pick(" && ", "; ") + next];
+        // Only a step that changes the same paths depends on an earlier step.
+        return random.Next(3) == 0 && next.EndsWith("@/app", StringComparison.Ordinal) ? [first, next] : [first + Pick(" && ", "; ") + next];
     }
 
     internal string CreateDisturbance() => string.Join('\n', Disturbances.Where(_ => random.Next(5) == 0));
