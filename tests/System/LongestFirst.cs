@@ -29,7 +29,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
         DatabaseInstallationFixture.Name, NginxHostCollection.Name, FaultCollection.Name, EngineClusterCollection.Name, nameof(TaskGuideTests),
         Kubernetes.KubeInstallationCollection.Name, nameof(GitDeploymentSystemTests), nameof(Kubernetes.TeamClusterTests),
         nameof(RoutineRunbookTests), nameof(TutorialTests), nameof(Approvals.ApprovalRealityTests), nameof(Privacy.PlantedSecretTests),
-        nameof(ReadGrantSystemTests), Credentials.VaultInstallationFixture.Name,
+        nameof(Callers.DoorTests), nameof(ReadGrantSystemTests), Credentials.VaultInstallationFixture.Name,
         nameof(Compatibility.InterfaceCompatibilityTests), nameof(ServerRestartUnderLoadTests), nameof(Notifications.SlackPrivateEditTests),
         nameof(PolicyExampleTests), nameof(Backups.ColdBackupTests), nameof(KilledProcessesTests), nameof(SiloProgramTests),
         nameof(Backups.RestoredInstallationTests), nameof(DatabaseFailoverTests), nameof(Login.ProviderOutageTests),
