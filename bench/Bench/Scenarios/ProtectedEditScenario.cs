@@ -89,7 +89,9 @@ internal sealed class ProtectedEditScenario : IScenario
             key_credential = "cred-key",
             host_keys = hostKeys,
         });
-        using var added = await admin.PostAsJsonAsync("/api/v1/hosts/import?source=bench", inventory, cancellationToken);
+        using var file = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(inventory));
+        file.Headers.ContentType = new("application/octet-stream");
+        using var added = await admin.PostAsync(new Uri("/api/v1/hosts/import?source=bench", UriKind.Relative), file, cancellationToken);
         await ReadReplyAsync(added, cancellationToken);
     }
 
