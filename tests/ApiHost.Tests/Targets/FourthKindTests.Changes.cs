@@ -94,6 +94,7 @@ public sealed partial class FourthKindTests
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            UseShellExecute = false,
             Environment = { ["HOME"] = home.FullName, ["CAVRA_API"] = Member.Http.BaseAddress!.ToString(), ["CAVRA_TOKEN"] = Member.Token },
         })!;
         try

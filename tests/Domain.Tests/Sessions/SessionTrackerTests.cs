@@ -2,7 +2,6 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 

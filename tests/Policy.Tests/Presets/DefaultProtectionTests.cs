@@ -1,7 +1,5 @@
-using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Sessions;

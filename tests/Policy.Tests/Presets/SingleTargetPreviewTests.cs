@@ -1,5 +1,4 @@
 using Cavra.Actors.Databases;
-using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;

@@ -48,6 +48,7 @@ public sealed class DefaultShellTests
         {
             RedirectStandardInput = true,
             RedirectStandardError = true,
+            UseShellExecute = false,
         };
         using var process = Process.Start(startInfo)!;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Sessions;
 
