@@ -83,7 +83,7 @@ public sealed class ReadOnlyProofTests
     [InlineData("python3() { :; }; env python3 x")]
     [InlineData("python3() { :; }; command python3 x")]
     [InlineData("#!/bin/bash\n'python3'() { :; }\npython3 x")]
-    [InlineData("function python3\n{ :; }\npython3 x")]
+    [InlineData("#!/bin/sh\nfunction python3\n{ :; }\npython3 x")]
     [InlineData("hash -p /usr/bin/touch ls; ls f")]
     [InlineData("for PATH in /tmp; do ls; done")]
     [InlineData("mode=-i; sed s/a/b/ \"$mode\" f")]

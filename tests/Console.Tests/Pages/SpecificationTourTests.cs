@@ -9,7 +9,7 @@ public sealed class SpecificationTourTests(ConsoleFixture fixture)
 {
     [Fact]
     [CoveredBy(
-        "RetryDecisionTests.AcknowledgeRetries_OffersFiveDecisionsAndRecordsSelection",
+        "RetryDecisionTests.FailedDelivery_DeferredAndThenAccepted_IsSentOnce",
         "HandoffPageTests.Handoff_OpenedFromPalette_ShowsTheApiResponse",
         "WatchAndApproveTests.Session_ApprovedByAnotherUser_CompletesInBothBrowsers")]
     public async Task FreshInstance_WithSampleData_CompletesTheThreeWorkflows()

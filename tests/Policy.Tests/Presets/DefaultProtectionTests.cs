@@ -36,7 +36,8 @@ public sealed class DefaultProtectionTests
     {
         var runbook = AdHocRunbookBuilder.BuildRunbook(new("touch /srv/a") { Hosts = ["web-1"] }, out _)!;
 
-        var step = TeamPlanFixture.Compile(TeamPlanFixture.CreateRequest([Edit], profile) with { Runbook = runbook, InspectsChanges = true }).Steps[0];
+        var request = TeamPlanFixture.CreateRequest([Edit], profile) with { Runbook = runbook, InspectsChanges = true };
+        var step = TeamPlanFixture.Compile(request).Steps[0];
 
         (step.OfferedUndo is not null, step.Rollback, step.OnFailure).ShouldBe((true, null, OnFailure.Fail));
     }

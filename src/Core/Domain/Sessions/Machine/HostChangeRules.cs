@@ -16,7 +16,7 @@ internal static class HostChangeRules
         var scope = CreateChangeScope(session, step, isRollback);
         if (ReplicaDeletionRules.NeedsTwoApprovals(session, step))
             scope = (scope ?? new(GetRunKey(session))) with { CanDeleteLastReplica = true };
-        if (step.Database is not null && OfferedUndoRules.IsWithdrawn(session, step))
+        if (OfferedUndoRules.IsWithdrawn(session, step))
             scope = (scope ?? new(GetRunKey(session))) with { CanRunUnsaved = true };
         if (session.Steps[step.Number - 1].LockedNamespaces is { IsDefaultOrEmpty: false } locked && session.Run is not { IsInspection: true })
             scope = (scope ?? new(GetRunKey(session))) with { LockedNamespaces = locked };

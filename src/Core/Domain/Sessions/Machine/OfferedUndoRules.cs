@@ -29,7 +29,7 @@ internal static class OfferedUndoRules
 
     /// <summary>Returns whether the step's preview has found that none of its changes can be saved.</summary>
     public static bool IsWithdrawn(Session session, PlannedStep step) =>
-        step.OfferedUndo is not null && FindFindings(session, step) is { Loss: not null, HasSaved: false, Kept: null };
+        step is { OfferedUndo: not null, HostChange: null } && FindFindings(session, step) is { Loss: not null, HasSaved: false, Kept: null };
 
     /// <summary>Returns whether the step has ended without changing its target.</summary>
     public static bool HasChangedNothing(Session session, PlannedStep step) => step.OfferedUndo is not null

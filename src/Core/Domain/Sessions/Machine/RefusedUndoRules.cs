@@ -115,7 +115,7 @@ internal static class RefusedUndoRules
 
     private static StepEffect ApplyRefusals(StepEffect effect, Session session, PlannedStep step)
     {
-        if (step.Database is not null && OfferedUndoRules.IsWithdrawn(session, step))
+        if (OfferedUndoRules.IsWithdrawn(session, step))
             effect = effect with { DestroysData = DestroysData(session, step) };
         if (step is { OfferedUndo: not null, HostChange: null })
             return effect with { Reversal = OfferedUndoRules.GetReversal(session, step) };
