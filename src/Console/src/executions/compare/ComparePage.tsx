@@ -228,12 +228,12 @@ function Outputs({ a, b }: { a: Session; b: Session }) {
       {read.isPending && <p className="inside muted">Loading…</p>}
       {read.error && <p className="inside tone-bad">{read.error.message}</p>}
       {different.map((output, index) => (
-        <section key={index} aria-label={`Output of step ${output.number}`}>
+        <section key={index}>
           <h3>
             {output.number}. <UserText>{output.name}</UserText>
             {output.cut && <span className="muted small"> only the first {mostOutput / 1024} KiB was compared; open the runs for the rest</span>}
           </h3>
-          <Lines before={output.a} after={output.b} label={`Output differences in step ${output.number}`} />
+          <Lines before={output.a} after={output.b} label={`Output difference ${index + 1}, in step ${output.number}`} />
         </section>
       ))}
       {read.data && (
