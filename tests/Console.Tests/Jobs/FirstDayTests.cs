@@ -49,7 +49,10 @@ public sealed class FirstDayTests(ConsoleFixture fixture)
         var run = await StartRunFromCliAsync(installation, "alice");
         await alice.Page.GotoAsync($"/executions/{run}");
         await alice.WaitForStateAsync("Waiting for approval");
-        await alice.Page.Locator("header a[href='https://tickets.example/browse/OPS-1']").WaitForAsync();
+        await alice.Page.Locator("header a.ticket-link").ClickAsync();
+        await alice.Page.Locator("a[href='https://tickets.example/browse/OPS-1']").WaitForAsync();
+        await alice.Page.GotoAsync($"/executions/{run}");
+        await alice.WaitForStateAsync("Waiting for approval");
         (await alice.Page.GetByText("Switch to").CountAsync()).ShouldBe(0, "only a development instance offers other identities");
 
         await bob.Page.GotoAsync($"/executions/{run}");

@@ -78,7 +78,7 @@ internal static partial class SessionMachine
                 return RefuseWhileQuestionOpen(rollbackQuestion);
             case DirectiveKind.Rollback:
                 var rollbackSteps = RollbackStepSelector.SelectAllSteps(session);
-                if (rollbackSteps.IsEmpty) return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "no rollback is defined for the steps that ran");
+                if (rollbackSteps.IsEmpty) return RefuseWithoutRollback(session);
                 turn.EmitEvent(new SessionDirective { Directive = "rollback", Reason = command.Reason });
                 StartRollback(turn, rollbackSteps, AfterRollback.Fail, session.Reason, passesBarrier: IsPausedAtBarrier(session));
                 return turn.ToAcceptedDecision();
@@ -177,7 +177,7 @@ internal static partial class SessionMachine
         }
         else if (session.RunningStep is null && RollbackStepSelector.SelectAllSteps(session).IsEmpty)
         {
-            return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "no rollback is defined for the steps that ran");
+            return RefuseWithoutRollback(session);
         }
 
         if (RollbackConflictRules.FindProblem(session, command) is { } problem) return SessionTurn.CreateRefusal(ApiError.NoSuchConflict, problem);
@@ -221,5 +221,12 @@ internal static partial class SessionMachine
                         : "stopped; no rollback is defined for the steps that ran",
                 }
             );
+    }
+
+    private static SessionDecision RefuseWithoutRollback(Session session)
+    {
+        var hasUndo = session.Plan.Steps.Any(step => step.OfferedUndo is not null && session.Steps[step.Number - 1].State == StepState.Succeeded);
+        var advice = hasUndo ? ". To reverse their saved changes, cancel the run, and then undo it" : "";
+        return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, $"no rollback is defined for the steps that ran{advice}");
     }
 }
