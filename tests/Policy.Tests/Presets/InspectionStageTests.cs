@@ -14,11 +14,14 @@ namespace Cavra.Actors.Presets;
 public sealed class InspectionStageTests
 {
     private const string Edit = "{hosts: web-1, command: sed -i s/a/b/ /srv/a.conf, irreversible: true}";
+    private const string EditEach = "{hosts: web-1, for_each: [a, b], command: 'sed -i s/a/b/ /srv/{{item}}.conf', irreversible: true}";
     private const string Scale = "{cluster: prod-eu, command: kubectl scale deployment web --replicas=3, irreversible: true}";
     private const string Update = "{database: shop, sql: UPDATE orders SET n = 1 WHERE id = 2, irreversible: true}";
     private const string Alter = "{database: shop, sql: ALTER TABLE orders ADD n int, irreversible: true}";
 
     [Theory]
+    [InlineData(EditEach, "cat /srv/a.conf /srv/b.conf")]
+    [InlineData("{hosts: web-1, for_each: [a, b], command: [sed, -i, s/a/b/, '/srv/{{item}}'], irreversible: true}", "cat /srv/a /srv/b")]
     [InlineData("{cluster: prod-eu, command: helm rollback web 3, irreversible: true}", "helm rollback web 3")]
     [InlineData(Update, @"\check")]
     public void RunbookStep_GetsAnEstimate_AndKeepsItsPlan(string step, string read)

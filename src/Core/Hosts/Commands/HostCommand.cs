@@ -17,6 +17,7 @@ internal sealed class HostCommand
     private static readonly RecentValueCache<(StepCommand, ImmutableArray<DeclaredTool>), HostCommand> Cache = new(maxWeight: 128 * 1024);
 
     private readonly Lazy<string?> _requestedAction;
+    private ImmutableArray<Range> _outerPipelines = [];
     private ImmutableDictionary<OperationContext, HostCommandEffects> _effects = ImmutableDictionary<OperationContext, HostCommandEffects>.Empty;
     private ImmutableDictionary<ProgramSet, ProbedCommand> _matches = ImmutableDictionary<ProgramSet, ProbedCommand>.Empty;
 
@@ -88,6 +89,18 @@ internal sealed class HostCommand
     public ProbedCommand GetMatches(ProgramSet programs) =>
         ImmutableInterlocked.GetOrAdd(ref _matches, programs, static (key, command) => MatchCollector.Collect(command, key), this);
 
+    /// <summary>Returns a script for each subshell if the command only sets options and then runs subshells, or else the command itself.</summary>
+    public ImmutableArray<StepCommand> SplitSubshells(int maxCount)
+    {
+        var text = Text;
+        var parts = _outerPipelines.Select(range => text[range].Trim())
+            .SkipWhile(part => part.StartsWith("set -e", StringComparison.Ordinal)).ToList();
+        if (parts.Count == 0 || parts.Count > maxCount || !parts.TrueForAll(part => part is ['(', .., ')']))
+            return [Source];
+        var header = text[..ScriptInputFormatter.GetCodeStart(text)];
+        return [.. parts.Select(part => new StepCommand { Argv = [header + part[1..^1]], Shell = true })];
+    }
+
     private static bool IsInSequence(HostStatement statement) => statement.Syntax is { IsNested: false, Joiner: not "||" };
 
     private void ReadScript(StrictShellParseResult script)
@@ -103,6 +116,7 @@ internal sealed class HostCommand
 
         HasUnsafeArithmetic = !script.ArithmeticOperands.TrueForAll(expander.IsNumber);
         HasLoop = script.HasLoop;
+        _outerPipelines = [.. script.Pipelines.Where(pipeline => pipeline.Depth == 1).Select(pipeline => new Range(pipeline.Start, pipeline.End))];
         var composeVariables = ComposeVariables.Find(script, expander);
         ImmutableArray<string> exported = [.. script.Exported];
         var statements = new List<HostStatement>();
