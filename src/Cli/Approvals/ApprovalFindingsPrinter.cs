@@ -24,6 +24,7 @@ internal static class ApprovalFindingsPrinter
         }
 
         PrintServices(printer, approval);
+        PrintUnpreviewed(printer, approval);
         if (approval.Findings.HasMorePreviews)
             printer.PrintLine("  The approval also covers changes that are not shown here. To see them all, use cavra run output.");
         foreach (var check in others.Where(s => s.ServesStep is not null))
@@ -55,6 +56,20 @@ internal static class ApprovalFindingsPrinter
             return;
         printer.PrintLine(previewed.Count == 0 ? "  What would change:" : "  What else would change:");
         PrintLines(printer, services.Select(service => $"{service.Action} service {service.Service}").Distinct(StringComparer.Ordinal));
+    }
+
+    /// <summary>Approvers expect a preview of each change that a runbook makes on hosts.</summary>
+    private static void PrintUnpreviewed(CliOutputPrinter printer, ApprovalItem approval)
+    {
+        if (approval.RunbookId is Actors.Runbooks.AdHocCommand.RunbookId or Sessions.PlannedUndo.RunbookId || approval.GrantScope.Runs.Exists)
+            return;
+        var described = approval.Recap.Services.Select(service => service.StepNumber).ToHashSet();
+        var names = approval.Steps.Where(step => step is { Hosts.Count: > 0, Effect: { Action: "change", Preview: "none" } })
+            .Where(step => !step.Inspection.IsEstimate && !described.Contains(step.StepNumber))
+            .Select(step => step.Label.Length > 0 ? step.Label : step.Name)
+            .ToList();
+        if (names.Count > 0)
+            printer.PrintWrapped($"Not previewed: {string.Join(", ", names)}", "  ");
     }
 
     private static string FormatHeading(ApprovalItem approval, StepFinding preview)

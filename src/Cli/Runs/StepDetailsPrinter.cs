@@ -25,7 +25,8 @@ internal static class StepDetailsPrinter
             printer.PrintAlert($"    effect   {summary}");
         else if (!IsManualStep(step))
             PrintField(printer, "effect", summary);
-        if (step.Irreversible)
+        var isOnlyOffered = step.Rollback.Has(nameof(Sessions.RollbackAction.IsOnlyOffered));
+        if (step.Irreversible || (isOnlyOffered && effect.Reversal != Sessions.Reversal.None))
             PrintField(printer, "rollback", DescribeMissingRollback(effect));
         else if (effect.Reversal != Sessions.Reversal.None && step.Rollback.Exists)
             PrintField(printer, "rollback", step.Rollback.Command.ToWrittenText() + FormatRollbackUser(step));

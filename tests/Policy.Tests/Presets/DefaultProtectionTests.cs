@@ -80,6 +80,13 @@ public sealed class DefaultProtectionTests
         Describe(TeamPlanFixture.Compile(request).Steps[1]).ShouldBe(Reversal.Partial);
     }
 
+    [Theory]
+    [InlineData("{hosts: web-1, command: 'rm /srv/*.tmp'}", Reversal.Partial)]
+    [InlineData("{hosts: web-1, for_each: [a], command: 'rm /srv/{{item}}/*.tmp'}", Reversal.Partial)]
+    [InlineData(Edit, Reversal.Exact)]
+    public void IncompletePreview_LeavesAPartialUndo_OnlyOfAWildcard(string step, Reversal reversal) =>
+        StepEffectAnalyzer.Describe(TeamPlanFixture.Compile(CreateRequest(step)).Steps[0], PreviewCoverage.Incomplete).Reversal.ShouldBe(reversal);
+
     [Fact]
     public void PreapprovedRun_GetsNeither()
     {

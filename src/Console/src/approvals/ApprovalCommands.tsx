@@ -15,8 +15,10 @@ import { getReversibility, reversibilityLooks } from './reversibility'
 import { stepsOf } from './steps'
 import { listUndoWarnings } from './undoWarnings'
 
+const isDeclinedPreview = ({ name, value }: NamedValue): boolean => name === 'preview' && value.startsWith('none (')
+
 /** Fields that describe how Cavra previews and restores a step. They are under Details. */
-const isMechanism = (field: NamedValue): boolean => field.name === 'preview' || field.name === 'restores'
+const isMechanism = (field: NamedValue): boolean => (field.name === 'preview' && !isDeclinedPreview(field)) || field.name === 'restores'
 
 const isRedundantLock = (lock: string): boolean =>
   targetKinds.some(({ redundantLockPrefix }) => redundantLockPrefix !== undefined && lock.startsWith(redundantLockPrefix))

@@ -33,13 +33,23 @@ function hasOnlyEstimates(item: ApprovalItem): boolean {
   return previews.length > 0 && previews.every((preview) => isEstimate(item, preview))
 }
 
+/** Approvers expect a preview of each change that a runbook makes on hosts. */
+function listUnpreviewedOnHosts({ runbook_id: runbook, steps, grant_scope: scope }: ApprovalItem): ApprovalStep[] {
+  if (runbook === 'command' || runbook === 'undo' || scope?.runs) return []
+  return steps.filter((step) => step.hosts?.length && !step.inspection?.is_estimate)
+    .filter(({ effect }) => effect?.action === 'change' && effect.preview === 'none')
+}
+
 /** What the steps would change, according to their previews. */
 export function ApprovalEffect({ item }: { item: ApprovalItem }): ReactNode {
   const previews = listPreviews(item)
   const { changes, allHosts, describedSteps } = useMemo(() => readChanges(item), [item])
   // A retry replaces the lists, and a decided request then has no previews.
   const matchSteps = previews.length > 0 || item.state === 'pending' || item.state === 'notified' ? listMatchSteps(item) : []
-  if (previews.length + matchSteps.length + describedSteps.length === 0) return null
+  if (previews.length + matchSteps.length + describedSteps.length === 0) {
+    const steps = listUnpreviewedOnHosts(item)
+    return steps.length > 0 && <p className="small tone-wait">Not previewed: <UserText>{formatSteps(steps)}</UserText></p>
+  }
   const truncated = previews.filter((step) => step.has_more && !matchSteps.includes(step.step_number)).map((step) => step.step_number)
   const isPartial = truncated.length > 0 || item.findings?.has_more_previews
   const unpreviewed = item.steps

@@ -67,14 +67,16 @@ public static class HostChangeItems
     /// <summary>Returns whether the step starts only if hosts can save it, because its author has asked for a verified diff.</summary>
     public static bool HasRequiredDiff(PlannedStep step) => step is { Preview.IsAuto: true, HostChange: { Probe: null, IsDiffOptional: false } };
 
+    /// <summary>Returns whether the step's offered undo covers whatever its wildcards match when the hosts save them.</summary>
+    public static bool OffersUndoOfMatches(PlannedStep step) => step is { OfferedUndo: not null, HostChange: { IsExpandedOnHost: true } change }
+        && change.Items.Any(item => item.IsChangedPath && PathPatternReader.HasWildcard(item.Target + item.Source));
+
     /// <summary>Returns whether an offered undo can lack a file that arrives between the saving and a command that is held to no list.</summary>
     public static bool MayMissLateFiles(PlannedStep step)
     {
-        if (step is not { OfferedUndo: not null, HostChange: { IsExpandedOnHost: true } change })
+        if (!OffersUndoOfMatches(step))
             return false;
-        if (!change.Items.Any(item => item.IsChangedPath && PathPatternReader.HasWildcard(item.Target + item.Source)))
-            return false;
-        if (change.Probe is not { } probe)
+        if (step.HostChange!.Probe is not { } probe)
             return step.Inspection is not { IsBinding: true };
         var command = HostCommandAnalyzer.ReadMatches(probe);
         return !probe.EstimatedCalls.IsEmpty || command.Calls.Any(call => call.Enforcement == MatchEnforcement.Estimate);

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Hosts.Operations;
 using Cavra.Actors.Policy.Databases;
 using Cavra.Actors.Policy.Targets;
 using Cavra.Actors.Runbooks.Previews;
@@ -28,6 +29,9 @@ public static class StepEffectAnalyzer
             return new(EffectAction.Change, Reversal.Exact, preview, ListUsers(step, connector));
         var action = GetAction(step, connector);
         var reversal = action == EffectAction.Read ? Reversal.NotNeeded : GetReversal(step);
+        // A command without a complete list runs as typed, so it can reach a file that has arrived since the saving.
+        if (preview == PreviewCoverage.Incomplete && reversal is Reversal.Exact or Reversal.State && HostChangeItems.OffersUndoOfMatches(step))
+            reversal = Reversal.Partial;
         var isUnsaved = reversal == Reversal.None || step.OfferedUndo is { Reversal: Reversal.Partial };
         var destroysData = action == EffectAction.Change && isUnsaved && DestroysData(step);
         return new(action, reversal, preview, ListUsers(step, connector)) { DestroysData = destroysData };
