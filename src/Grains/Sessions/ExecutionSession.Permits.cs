@@ -49,7 +49,7 @@ internal sealed partial class ExecutionSession
         if (!session.IsCurrentAssignment(worker, run.AssignmentId) || session.Run is not { Stop: null } attempt || attempt.Key != key)
             return new() { Refusal = Refusal.Create(ApiError.StaleAssignment, "this step attempt is not assigned to this worker") };
         if (await _stored.RefuseIfGrantEndedAsync() is { } ended) return new() { Refusal = ended };
-        var estimated = EstimateRules.FindRunning(session)?.ApplyTo(session.Plan.Steps[run.StepNumber - 1]);
+        var estimated = PreviewFold.FindRunningEstimate(session)?.ApplyTo(session.Plan.Steps[run.StepNumber - 1]);
         var step = estimated ?? ItemBinder.GetRunningStep(session, run.StepNumber);
         if (TargetKinds.ListSshHosts(step).FirstOrDefault(h => h.Name == host) is not { } plannedHost)
             return new() { Refusal = Refusal.Create(ApiError.NoSuchHost, "the step does not run on this host") };

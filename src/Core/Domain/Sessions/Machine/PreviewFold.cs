@@ -3,10 +3,14 @@ using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Keeps the state of inspections, and finds a step's inspection wherever it is recorded (ADR 47).</summary>
+/// <summary>
+/// Keeps the state of previews, and finds a step's preview wherever it is recorded. Whatever happens to an estimate, the approval is
+/// requested (ADR 47).
+/// </summary>
 internal static class PreviewFold
 {
     public static Session ApplyStarted(Session session, InspectionStarted e)
@@ -47,6 +51,44 @@ internal static class PreviewFold
 
     public static Session ApplyEnded(Session session, InspectionEnded e) =>
         (session with { Run = null }).WithStep(e.Step!.Value, step => EndInspection(step, e));
+
+    /// <summary>Returns the estimates for a run's first event. A run under a standing approval has no approver to read them.</summary>
+    public static string? SerializeEstimates(CreateSession create)
+    {
+        if (create.Estimates.IsDefaultOrEmpty || create.Plan is not { GrantMatch: null, RequestedGrant: null })
+            return null;
+        return JsonSerializer.Serialize(create.Estimates, WireJson.Options);
+    }
+
+    public static ImmutableArray<StepEstimate> DeserializeEstimates(SessionCreated created) =>
+        created.Estimates is { } json ? JsonSerializer.Deserialize<ImmutableArray<StepEstimate>>(json, WireJson.Options) : [];
+
+    /// <summary>Returns the step of the gate to estimate now, or null. No estimate waits for a worker or outlives its policy.</summary>
+    public static StepProgress? FindDueEstimate(Session session, PlannedGate gate, DecisionContext context)
+    {
+        if (session.Placement is not { Ready: true, CanEstimate: true } || HasPolicyChanged(session, context))
+            return null;
+        var steps = gate.StepNumbers.Select(number => session.Steps[number - 1])
+            .Where(step => step is { Estimate: not null, IsAhead: true })
+            .ToList();
+        var firstStart = steps.Where(step => step.InspectedAttempt == step.Attempt).Min(step => step.Inspection?.StartedAt);
+        if (context.Now - firstStart >= StepEstimate.Timeout)
+            return null;
+        return steps.Find(step => step.InspectedAttempt != step.Attempt);
+    }
+
+    public static StepEstimate? FindRunningEstimate(Session session) =>
+        session.Run is { IsInspection: true } run ? session.Steps[run.Key.Step - 1].Estimate : null;
+
+    /// <summary>Returns why a step's estimate has no result, or null.</summary>
+    public static string? ExplainEstimateGap(Session session, StepProgress step)
+    {
+        if (step.Estimate is null)
+            return null;
+        if (step.Inspection is { } inspection)
+            return inspection.State == StepState.Failed ? inspection.Detail ?? "its target did not answer" : null;
+        return session.Placement.CanEstimate ? "its estimate did not start in time, or under the policy that allowed it" : null;
+    }
 
     /// <summary>Returns the step with its estimate, once that has started. Only the inspection and what shows it may use the result.</summary>
     public static PlannedStep WithEstimate(Session session, PlannedStep step) =>
@@ -127,6 +169,9 @@ internal static class PreviewFold
         var check = session.Plan.Steps[0].StepId == SqlScript.PrecheckStepId ? session.Steps[0] : session.Steps[step.Number - 1].Inspection;
         return check?.Findings?.Sessions ?? default;
     }
+
+    private static bool HasPolicyChanged(Session session, DecisionContext context) =>
+        context.Policy is { } policy && !session.Plan.PolicyRevision.StartsWith(policy.DecisionRevision, StringComparison.Ordinal);
 
     private static ImmutableArray<NamedValue> ListDigests(StepProgress progress)
     {

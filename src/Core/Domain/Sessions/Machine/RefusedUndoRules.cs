@@ -154,7 +154,9 @@ internal static class RefusedUndoRules
         if (step.OfferedUndo is not null && OfferedUndoRules.FindFindings(session, step)?.Loss is { } loss)
             return new(ImpossibleRuleId, $"Cavra cannot undo all of `{step.Name}`: {loss}.");
         if (step.Inspection is null)
-            return EstimateRules.ExplainGap(session, progress) is { } gap ? new(UncheckedRuleId, $"`{step.Name}` was not checked: {gap}") : null;
+            return PreviewFold.ExplainEstimateGap(session, progress) is { } gap
+                ? new(UncheckedRuleId, $"`{step.Name}` was not checked: {gap}")
+                : null;
         if (LacksUndo(session, step) && FindObstacle(session, step) is { } obstacle)
             return new(ImpossibleRuleId, $"`{step.Name}` has no automatic undo on {obstacle}.");
         if (progress.Inspection is not { State: StepState.Failed } failed)

@@ -16,7 +16,7 @@ internal static partial class SessionFold
             throw new InvalidOperationException($"Run {id} was created with plan {created.PlanDigest}, not {plan.Digest}.");
         var steps = ImmutableArray.CreateBuilder<StepProgress>(plan.Steps.Length);
         foreach (var step in plan.Steps) steps.Add(new() { Number = step.Number });
-        foreach (var estimate in EstimateRules.Deserialize(created))
+        foreach (var estimate in PreviewFold.DeserializeEstimates(created))
             steps[estimate.StepNumber - 1] = steps[estimate.StepNumber - 1] with { Estimate = estimate };
         return new()
         {

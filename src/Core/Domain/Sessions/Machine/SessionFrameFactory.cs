@@ -50,7 +50,7 @@ internal static class SessionFrameFactory
     {
         var step = ItemBinder.GetRunningStep(session, execution.Key.Step);
         var isItem = !ItemFold.ListRunning(session.Steps[step.Number - 1]).IsEmpty;
-        var estimate = EstimateRules.FindRunning(session);
+        var estimate = PreviewFold.FindRunningEstimate(session);
         step = estimate?.ApplyTo(step) ?? step;
         var isRollback = execution.Key.IsRollback;
         var command = isRollback ? step.Rollback!.Command : step.Command;

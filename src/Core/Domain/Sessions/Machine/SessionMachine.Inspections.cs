@@ -18,7 +18,7 @@ internal static partial class SessionMachine
             .Where(number => number == grantedStep || PrecedesApproval(session.Plan.Steps[number - 1]))
             .Select(number => session.Steps[number - 1])
             .FirstOrDefault(step => step.IsAhead && step.InspectedAttempt != step.Attempt);
-        progress ??= EstimateRules.FindDue(session, gate, turn.DecisionContext);
+        progress ??= PreviewFold.FindDueEstimate(session, gate, turn.DecisionContext);
         if (progress is null)
             return false;
         if (!session.Placement.Ready)
@@ -64,7 +64,7 @@ internal static partial class SessionMachine
         }
 
         var recheck = RecheckRules.FindRunning(turn.Session.Steps[frame.StepNumber - 1]);
-        var isEstimate = EstimateRules.FindRunning(turn.Session) is not null;
+        var isEstimate = PreviewFold.FindRunningEstimate(turn.Session) is not null;
         var canBind = PreviewFold.BindsSingleTarget(turn.Session.Plan.Steps[frame.StepNumber - 1]);
         var wasStopped = run.Stop is not null || turn.Session.PauseRequested is not null;
         var outcome = frame.Status == StepOutcome.Succeeded ? StepOutcome.Succeeded : StepOutcome.Failed;
@@ -121,7 +121,7 @@ internal static partial class SessionMachine
 
     private static void HandleLostInspection(SessionTurn turn, SessionReason reason)
     {
-        if (turn.Session.Run is { Stop: null } run && EstimateRules.FindRunning(turn.Session) is not null)
+        if (turn.Session.Run is { Stop: null } run && PreviewFold.FindRunningEstimate(turn.Session) is not null)
         {
             turn.EmitEvent(new InspectionEnded { Step = run.Key.Step, Outcome = StepOutcome.Failed, Detail = "the worker was lost" });
             AdvanceSession(turn);

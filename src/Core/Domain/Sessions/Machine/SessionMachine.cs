@@ -185,7 +185,7 @@ internal static partial class SessionMachine
             Origin = EmergencyLoginRules.MarkOrigin(create),
             Inputs = create.Inputs,
             Facts = create.Facts,
-            Estimates = EstimateRules.Serialize(create),
+            Estimates = PreviewFold.SerializeEstimates(create),
             Scripts = create.Scripts,
             ParentId = create.ParentId,
             IdempotencyKey = create.Idempotency?.Key,
