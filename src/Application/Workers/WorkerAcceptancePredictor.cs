@@ -24,17 +24,7 @@ public static class WorkerAcceptancePredictor
     /// <param name="active">The tenant's active policy, which the plan was compiled with.</param>
     public static WorkerAcceptance Predict(SessionPlan plan, TenantId tenant, IEnumerable<WorkerView> workers, PolicyData active)
     {
-        var request = new DispatchRequest
-        {
-            Session = default,
-            Assignment = default,
-            QueuedAt = default,
-            Tenant = tenant,
-            Environment = plan.Environment,
-            Requirements = plan.Requirements,
-            SandboxProfile = plan.SandboxProfile,
-            Segment = SegmentRules.FindRequiredSegment(plan.Steps),
-        };
+        var request = CreateRequest(plan, tenant);
         var available = workers.Where(IsAvailable).ToList();
         var eligible = available.FindAll(w => WorkerMatcher.FindUnmetRequirement(w, request) is null);
         if (eligible.Count == 0)
@@ -52,6 +42,18 @@ public static class WorkerAcceptancePredictor
             : $"Cavra cannot confirm that any worker will accept this run, because {FormatNames(unknown)} may enforce a different policy. {Remedy}");
     }
 
+    /// <summary>Returns whether the plan would wait for a standard worker, although a custom worker meets its other requirements.</summary>
+    public static bool HasOnlyCustomWorkers(SessionPlan plan, TenantId tenant, IEnumerable<WorkerView> workers)
+    {
+        var others = plan.Requirements with { Capabilities = plan.Requirements.Capabilities.Remove(StandardWorker.Capability) };
+        var request = CreateRequest(plan, tenant) with { Requirements = others };
+        // A worker that is down matters only if all are.
+        var eligible = workers.Where(w => WorkerMatcher.FindUnmetRequirement(w, request) is null)
+            .GroupBy(w => w.State is WorkerState.Offline or WorkerState.Errored)
+            .MinBy(group => group.Key);
+        return eligible?.All(w => !w.Capabilities.Contains(StandardWorker.Capability)) == true;
+    }
+
     /// <summary>Returns whether the worker's state lets it take new runs.</summary>
     public static bool IsAvailable(WorkerView worker) =>
         worker is { Registered: true, State: not (WorkerState.Offline or WorkerState.Errored or WorkerState.Draining) };
@@ -61,6 +63,18 @@ public static class WorkerAcceptancePredictor
         GetLabel(worker) is { } label && (label is WorkerPolicyLabel.Accepted or WorkerPolicyLabel.Server
             || WorkerPresetRules.FollowsPreset(label, worker.Capabilities, active)
             || label == WorkerPolicyLabel.ForFile(active) || (label == WorkerPolicyLabel.Default && active.Revision == PolicyData.Default.Revision));
+
+    private static DispatchRequest CreateRequest(SessionPlan plan, TenantId tenant) => new()
+    {
+        Session = default,
+        Assignment = default,
+        QueuedAt = default,
+        Tenant = tenant,
+        Environment = plan.Environment,
+        Requirements = plan.Requirements,
+        SandboxProfile = plan.SandboxProfile,
+        Segment = SegmentRules.FindRequiredSegment(plan.Steps),
+    };
 
     private static string? FindSandboxProblem(List<WorkerView> workers, DispatchRequest request) =>
         workers.OrderBy(w => w.WorkerId.Value, StringComparer.Ordinal)

@@ -133,7 +133,7 @@ internal sealed partial class SessionPlanner(
         var profile = request.DerivesProfile
             ? ProfileSelector.Select(entry.Runbook, selected, policyData, entry.Document.AllowsStandardProfile && !request.KeepsCriticalDefault)
             : ProfileSelector.RaiseIfNamed(request.EnvironmentProfile, entry.Runbook, policyData);
-        var reply = await GetOrCompilePlanAsync(request.WithTicketFor(selected) with { EnvironmentProfile = profile }, entry, policyData);
+        var reply = await PlanForWorkersAsync(request.WithTicketFor(selected) with { EnvironmentProfile = profile }, entry, policyData);
         if (!request.DerivesProfile && profile != request.EnvironmentProfile && reply.Plan is not null)
             reply = reply with { Warnings = reply.Warnings.Add("The run uses prod-critical, because the runbook or the policy names that profile.") };
         var schedule = GeneratedTicket.FindScheduleName(request.TicketId, request.Actor.Source);

@@ -76,6 +76,27 @@ public sealed class InspectionTests(ApiFixture fixture)
         (await teams.Member.PostAsync("/api/v1/commands/preview", new { command, hosts = (string[])["pay-1"] })).Text.ShouldContain(expected);
     }
 
+    [Fact]
+    public async Task RunbookChange_HasItsDefaults_UnlessOnlyCustomWorkersCanTakeIt()
+    {
+        var tenant = fixture.CreateTenant();
+        var teams = await TwoTeams.CreateAsync(tenant, GrantScenario.Policy);
+        await TwoTeams.Expect(TwoTeams.SaveRunbookAsync(teams.Lead, "rb-edit", $"{{hosts: pay-1, command: {Change}, irreversible: true}}"));
+        await using var custom = await TestWorker.ConnectCustomAsync(tenant.Host, "c-" + tenant.Name, tenant.Name);
+
+        var first = await StartAsync("JOB-1");
+        await custom.AcceptNextAssignmentAsync();
+        var waiting = await teams.Member.WaitForStateAsync(first["session_id"].GetInt64(), "waiting_for_approval");
+        await using var standard = await TestWorker.ConnectAsync(tenant.Host, "w-" + tenant.Name, tenant.Name, hasSsh: true);
+        var second = await StartAsync("JOB-2");
+
+        waiting.GetProperty("steps")[0].TryGetProperty("inspection", out _).ShouldBeFalse();
+        second["steps"][0].TryGetProperty("inspection", out _).ShouldBeTrue();
+
+        Task<TestApiResponse> StartAsync(string ticket) =>
+            TwoTeams.Expect(teams.Member.PostAsync("/api/v1/executions", new { runbook_id = "rb-edit", ticket_id = ticket }));
+    }
+
     private static async Task<(long Run, JsonObject Inspection)> StartInspectionAsync(GrantScenario site)
     {
         site.Worker.HoldsInspections = true;

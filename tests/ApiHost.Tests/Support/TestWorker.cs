@@ -102,6 +102,15 @@ internal sealed class TestWorker : IAsyncDisposable
             labels = new { policy, format = $"{FormatLevel.Newest}" },
         });
 
+    /// <summary>Connects a worker that runs commands on hosts, but is not the standard one.</summary>
+    public static Task<TestWorker> ConnectCustomAsync(TestApiServer host, string id, string tenant)
+    {
+        var registration = JsonSerializer.SerializeToNode(CreateRegistration())!;
+        registration["capabilities"] = new JsonArray("shell", "preset-team", "ssh-client");
+        var tls = CreateTlsOptions(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow));
+        return RegisterAndConnectAsync(host, id, tls, "cavra.agent.batch.v1", registration);
+    }
+
     /// <summary>Connects a staging worker that declares no sandbox profiles.</summary>
     public static Task<TestWorker> ConnectWithLabelsAsync(TestApiServer host, string id, string tenant, Dictionary<string, string> labels) =>
         RegisterAndConnectAsync(
