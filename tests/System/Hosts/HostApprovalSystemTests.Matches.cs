@@ -64,7 +64,7 @@ public sealed partial class HostApprovalSystemTests
         await Site.RunOnWebAsync("mkdir -p /srv/busy /srv/copies; touch /srv/busy/a /srv/idle.old");
         using var http = Site.Installation.CreateClient();
         using var started = await http.PostAsJsonAsync("/api/v1/commands", JsonNode.Parse("""
-            {"command": "sudo rm /srv/idle.*; sudo cp /srv/busy/* /srv/copies", "hosts": ["web-1"], "diff": true}
+            {"command": "sudo rm /srv/idle.*; sudo cp /srv/busy/* /srv/copies; sudo touch /srv/copied", "hosts": ["web-1"], "diff": true}
             """));
         var run = JsonNode.Parse(await started.Content.ReadAsStringAsync())!["session_id"]!.GetValue<long>();
 

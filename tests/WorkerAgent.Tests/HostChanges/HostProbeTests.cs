@@ -89,7 +89,8 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     [InlineData("rm @/d/* && touch @/next", 2, "rm d/a", false)]
     [InlineData("cp -r @/d @/out", 3, "touch d/c", false)]
     [InlineData("cp -r @/d/. @", 3, "touch d/a.tgz", true)]
-    [InlineData("cp @/d/* @/out", 2, "touch d/c", true)]
+    [InlineData("cp -r @/d/* @/out", 2, "touch d/c", true)]
+    [InlineData("cp @/d/* @/out && touch @/next", 2, "touch d/c", true)]
     [InlineData("tar xzf @/a.tgz -C @/out", 3, "true", false)]
     [InlineData("tar xzf @/a.tgz -C @/out", 3, "echo other >d/a; tar czf a.tgz d", true)]
     public async Task OtherCommand_StartsOnlyIfItsListIsUnchanged(string command, int count, string change, bool isRefused)
@@ -107,6 +108,8 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     [InlineData("sudo sh -c 'cd @/d && chmod 600 *'", "touch d/c", "find d -perm 600 | sort", "d/a d/b")]
     [InlineData("sudo chmod -R 700 @/d/*", "mkdir -m 755 d/c", "find d/* -perm 700 | sort", "d/a d/b")]
     [InlineData("find @/d -type f -exec chmod 600 {} +", "mv d/a d/c; touch d/a", "find d -perm 600", "d/b")]
+    [InlineData("cp @/d/* @/out", "touch d/c", "ls out", "a b")]
+    [InlineData("cd @; cp -p -t out d/*", "touch d/c", "ls out", "a b")]
     [InlineData("cd @; mv d/* out/", "touch d/c", "ls d", "c")]
     [InlineData("cd @; mv d/* out/", "mv out other; ln -s other out", "ls d", "a b")]
     public async Task PerFileCommand_ListHasChanged_ActsOnTheListedFilesAndReportsTheRest(string command, string change, string query, string state)
@@ -118,6 +121,22 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
 
         rig.Output.ShouldContain("skipped");
         (await rig.ShellAsync(query)).ReplaceLineEndings(" ").Trim().ShouldBe(state);
+    }
+
+    [SshHostsTheory]
+    [InlineData("cp @/d/* @/out && rm -r @/d", "a late")]
+    [InlineData("mv @/d/* @/out && rm -r @/d", "a late")]
+    [InlineData("gzip @/d/* && cp @/d/*.gz @/out && rm -r @/d", "a.gz late.gz")]
+    public async Task PerFileCommand_BeforeADeletion_AsksAgainAndLosesNoLateFile(string command, string kept)
+    {
+        await using var rig = await PreviewAsync("mkdir d out; touch d/a", command);
+        await rig.ShellAsync("touch d/late");
+
+        (await rig.RunAsync(2)).Reason.ShouldBe(StepReason.DigestMismatch, rig.Output);
+
+        await rig.RunAsync(1);
+        (await rig.RunAsync(2)).Outcome.ShouldBe(StepOutcome.Succeeded, rig.Output);
+        (await rig.ShellAsync("ls out")).ReplaceLineEndings(" ").Trim().ShouldBe(kept);
     }
 
     [SshHostsTheory]

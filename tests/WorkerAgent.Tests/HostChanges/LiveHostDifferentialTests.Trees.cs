@@ -37,7 +37,11 @@ public sealed partial class LiveHostDifferentialTests
         await using var host = new LiveHost();
         await using var rig = await host.CreateRigAsync(sandbox);
 
-        await CompareTreeAsync(host, rig, "cd /srv/live; mv logs/*.log* backu? empty/", "ln -sf ../outside/a.conf /srv/live/logs/web.log.1");
+        // The restart needs a complete move, so the new link is approved and moved instead of skipped.
+        await CompareTreeAsync(
+            host, rig, "cd /srv/live; mv logs/*.log* backu? empty/; systemctl restart store", "ln -sf ../outside/a.conf /srv/live/logs/web.log.1");
+
+        rig.Output.ShouldNotContain("skipped, because");
     }
 
     private static async Task CompareTreeAsync(LiveHost host, HostChangeRig rig, string script, string disturbance)

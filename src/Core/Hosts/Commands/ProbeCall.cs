@@ -82,11 +82,16 @@ public sealed record ProbeCall(
 
     public bool IsSignal => Impacts is [{ Kind: HostImpacts.Signal }];
 
+    public bool IsDeletion => Impacts is [{ Kind: HostImpacts.Deletion }, ..];
+
     /// <summary>The value of <c>$mode</c> in the script.</summary>
     internal string? Mode { get; init; }
 
     /// <summary>Set if a compared call could run on some of its matches instead.</summary>
     internal PerFileCommand? PerFile { get; init; }
+
+    /// <summary>Whether a per-file call copies or moves its matches, so that a skipped one is missing at the destination.</summary>
+    internal bool PlacesFiles { get; init; }
 
     /// <summary>The name of a script that <see cref="Script"/> needs, or null.</summary>
     internal string? SharedScript { get; init; }
@@ -113,18 +118,23 @@ public sealed record ProbeCall(
 
     internal ProbeSite Site { get; init; } = new();
 
-    /// <summary>Returns whether the rest of the command or run may rely on this deletion or signal having reached every match.</summary>
+    /// <summary>Returns whether the rest of the command or run may rely on this limited call having reached every match.</summary>
     public bool HasDependents(IEnumerable<PlannedStep> laterSteps, string host)
     {
         var changes = laterSteps.Where(step => step.IsChange);
         if (IsSignal)
             return !LaterImpacts.IsEmpty || changes.Any();
-        if (Impacts is not [{ Kind: HostImpacts.Deletion }, ..])
-            return false;
         var stepImpacts = changes.Where(step => step.HostNames.Contains(host))
             .SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts)
-            .Where(impact => impact.Kind is not (HostImpacts.Service or HostImpacts.Signal) && PathStarts.Any(impact.Overlaps));
-        return LaterImpacts.Concat(stepImpacts).Any(impact => !impact.IsCleanup);
+            .Where(impact => PathStarts.Any(impact.Overlaps));
+        // Even a cleanup could delete the only copy of a skipped file, and a restart could load half of a release.
+        if (PlacesFiles)
+            return LaterImpacts.Concat(stepImpacts).Any();
+        if (IsDeletion)
+            return LaterImpacts.Concat(stepImpacts.Where(impact => impact.Kind is not (HostImpacts.Service or HostImpacts.Signal)))
+                .Any(impact => !impact.IsCleanup);
+        return Programs == ProgramSet.PerFile && LaterImpacts.Concat(stepImpacts)
+            .Any(impact => impact is { Kind: HostImpacts.Deletion, IsCleanup: false } && PathStarts.Any(impact.Overlaps));
     }
 
     public bool DependsOnStep(PlannedStep step) => HostCommandAnalyzer.ReadMatches(step.Command).Impacts.Any(IsDisturbedBy);

@@ -59,13 +59,14 @@ internal abstract class FileProgram(Dictionary<string, OptionTable> tables) : IH
 
     protected abstract ProbeCall? ReadMatches(string program, ProgramArguments arguments);
 
-    /// <summary>Returns the operands whose matches do not depend on each other. A copy of only some files can be a broken release.</summary>
+    /// <summary>Returns the operands whose matches do not depend on each other. A copy of only some trees can be a broken release.</summary>
     private static ImmutableArray<HostWord> ListSeparatePaths(string program, ProbeCall listing) => listing switch
     {
         { Function: "files", Enforcement: MatchEnforcement.Compared, Arguments: [{ Literal: "entries" or "followed-entries" }, _, .. var paths] } =>
             paths,
         { Function: "files", Enforcement: MatchEnforcement.Compared, Mode: WholeMode, Arguments: [_, _, .. var paths] } => paths,
         { Function: "placed", Mode: null, Arguments: [_, _, _, .. var paths] } when program == "mv" => paths,
+        { Function: "placed", Mode: null, Arguments: [_, { Literal: "followed-entries" }, _, .. var paths] } => paths,
         _ => [],
     };
 

@@ -35,6 +35,7 @@ internal sealed record PerFileCommand(ImmutableArray<HostWord> Before, Immutable
         ],
         Enforcement = MatchEnforcement.Limited,
         HasOnlyTrees = false,
+        PlacesFiles = listing.Function == "placed",
         Programs = ProgramSet.PerFile,
     };
 

@@ -75,7 +75,7 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
             notes = notes.Append(limitNote);
         // The largest entries make the most useful sample.
         var entries = output.Entries.OrderByDescending(entry => entry.Bytes).Chunk(MaskBatchSize).SelectMany(MaskNames);
-        if (isCheckedFirst && IsAskingAgain && call is { IsSignal: false, HasOnlyTrees: false })
+        if (isCheckedFirst && IsAskingAgain && call is { IsDeletion: true, HasOnlyTrees: false })
         {
             entries = entries.Select(entry => entry with { Key = MatchKeys.GetIdentity(entry) });
             notes = notes.Append(GrowthNote);
