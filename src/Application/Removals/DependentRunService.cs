@@ -36,7 +36,6 @@ public sealed class DependentRunService(IActiveRunReader activeRuns, IAccessStor
         var command = new CancelSession(WithdrawalRules.FormatReason($"The {item.Kind} {item.Name} was removed."))
         {
             IsWithdrawal = true,
-            OnlyWhileWaiting = true,
             Actor = author.Actor,
             TraceId = author.TraceId,
             WantsBriefReply = true,

@@ -62,6 +62,34 @@ public sealed class RemovalTests(ApiFixture fixture)
         (await tenant.Approver.PostAsync($"/api/v1/executions/{run}/approve", new { step_number = 1, approved = true })).Status.ShouldBe(409);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task RemoveCredential_RunIsStillReadingOrPaused_CancelsItBeforeItAsks(bool isPaused)
+    {
+        const string Look = "  - {name: Look, command: [uname], confidence_score: 0.99}\n";
+        const string Key = "credentials: [{id: key, env: KEY}]";
+        var tenant = fixture.CreateTenant();
+        await PutCredentialAsync(tenant, "dev");
+        await tenant.SaveRunbookAsync("rb-later", $"{Look}  - {{name: Gated, command: [/bin/true], critical: true, {Key}}}\n");
+        await using var worker = await tenant.ConnectWorkerAsync();
+        var run = await tenant.StartSessionAsync("rb-later");
+        await worker.AcceptNextAssignmentAsync();
+        var command = await worker.ReceiveFrameAsync("session.command");
+        await worker.SendStepStartedAsync(command);
+        if (isPaused)
+        {
+            (await tenant.Operator.PostAsync($"/api/v1/executions/{run}/pause", new { reason = "later" })).Status.ShouldBeOneOf(200, 202);
+            await worker.SendStepResultAsync(command);
+        }
+
+        await tenant.Viewer.WaitForStateAsync(run, isPaused ? "paused" : "executing");
+
+        (await tenant.Admin.DeleteAsync("/api/v1/credentials/key")).Status.ShouldBe(200);
+
+        (await GetStateAsync(tenant, run)).ShouldBe("cancelled");
+    }
+
     private static Task<string> SaveOnHostsAsync(TestTenant tenant, string id, string hosts, string header = "") =>
         tenant.SaveRunbookAsync(id, Gated, $"{header}hosts: \"{hosts}\"\n");
 

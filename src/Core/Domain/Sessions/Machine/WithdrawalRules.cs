@@ -13,6 +13,14 @@ internal static class WithdrawalRules
         session.Run is { IsInspection: true }
         || session.State is SessionState.Queued or SessionState.AssigningWorker or SessionState.WaitingForApproval;
 
+    /// <summary>Returns whether a step that has not started needs an approval, or can make a change.</summary>
+    public static bool MayAskLater(Session session)
+    {
+        var gated = session.Plan.Gates.Where(gate => !gate.Automatic).SelectMany(gate => gate.StepNumbers).ToHashSet();
+        return session.Plan.Steps.Any(step => step.Omitted is null && session.Steps[step.Number - 1].IsAhead
+            && (step.IsChange || gated.Contains(step.Number)));
+    }
+
     /// <summary>Returns why the run must not continue, or null.</summary>
     public static string? FindReason(Session session, DecisionContext context)
     {
