@@ -16,12 +16,18 @@ public sealed class BrowserSignInService(
 
     internal const string CookieScheme = "account";
 
+    private const string UserClaim = "uid";
     private const string KnownBrowserCookie = "cavra_browser";
     private static readonly TimeSpan SignInLifetime = TimeSpan.FromHours(12);
     private static readonly TimeSpan KnownBrowserLifetime = TimeSpan.FromDays(365);
 
     public async Task<UserSignIn?> FindAsync(HttpContext context) =>
         await ReadSignInIdAsync(context) is { } id ? await signIns.FindActiveAsync(id, context.RequestAborted) : null;
+
+    /// <summary>Returns whether the account with which this browser signed in has since been disabled.</summary>
+    public async Task<bool> IsDisabledAsync(HttpContext context) =>
+        (await context.AuthenticateAsync(CookieScheme)).Principal?.FindFirstValue(UserClaim) is { } userId
+        && await signIns.IsDisabledAsync(userId, context.RequestAborted);
 
     /// <summary>Returns null after redirecting to the sign-in page, which returns to the requested URL.</summary>
     public async Task<UserSignIn?> FindOrRedirectAsync(HttpContext context)
@@ -55,7 +61,7 @@ public sealed class BrowserSignInService(
     {
         if (await ReadSignInIdAsync(context) is { } previousId) await signIns.EndAsync(previousId, context.RequestAborted);
         var signIn = await signIns.StartAsync(context, user, UserAccountOptions.ConsoleClientId, SignInLifetime);
-        var identity = new ClaimsIdentity([new Claim(SignInStore.IdClaim, signIn.Id)], CookieScheme);
+        var identity = new ClaimsIdentity([new Claim(SignInStore.IdClaim, signIn.Id), new Claim(UserClaim, user.Id)], CookieScheme);
         await context.SignInAsync(CookieScheme, new ClaimsPrincipal(identity), new AuthenticationProperties { IsPersistent = true });
 
         var cookie = CreateCookie(KnownBrowserCookie, options);

@@ -43,6 +43,9 @@ public sealed class SignInStore(UserAccountContext database, WallClock clock)
     internal Task<UserSignIn?> FindActiveAsync(string id, CancellationToken cancellationToken) =>
         QueryActive().Include(s => s.User).SingleOrDefaultAsync(s => s.Id == id, cancellationToken);
 
+    internal Task<bool> IsDisabledAsync(string userId, CancellationToken cancellationToken) =>
+        database.Users.AnyAsync(u => u.Id == userId && u.DisabledAt != null, cancellationToken);
+
     internal Task EndAsync(string id, CancellationToken cancellationToken) =>
         database.SignIns.Where(s => s.Id == id).ExecuteDeleteAsync(cancellationToken);
 

@@ -63,6 +63,8 @@ public sealed class PasswordSignInTests(BuiltInAccountsFixture fixture)
 
         failures.Append(disabled).Select(r => r.Expect(403).Problem).Distinct().ShouldHaveSingleItem();
         (await owner.GetConsoleTokenAsync()).ShouldBeNull();
+        (await owner.GetAsync("/auth/session")).Json.GetProperty("account_disabled").GetBoolean().ShouldBeTrue();
+        (await other.GetAsync("/auth/session")).Json.TryGetProperty("account_disabled", out _).ShouldBeFalse("only a signed-in browser is told");
         (await ReadAuditAsync("sam")).Split(", ").Count(entry => entry == "user.sign_in unauthorized").ShouldBe(6);
     }
 

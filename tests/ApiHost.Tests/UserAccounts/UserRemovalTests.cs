@@ -154,6 +154,18 @@ public sealed class UserRemovalTests(BuiltInAccountsFixture fixture) : IAsyncLif
         foreach (var approver in approvers) await Expect(ApproveAsync(run, approver));
     }
 
+    [Fact]
+    public async Task ServiceAccount_OwnerWhoIsNoUser_IsRefusedUntilInvited()
+    {
+        var account = new { kind = "account", owner = _team["dan"] };
+        (await _team.Ada.PutAsync("/api/v1/accounts/ci", account))["errors"].GetProperty("owner").ToString().ShouldContain("is not a user");
+
+        await fixture.InviteAsync(_team["dan"], _team.Tenant, "operator");
+        await Expect(_team.Ada.GetAsync("/api/v1/users"));
+
+        await Expect(_team.Ada.PutAsync("/api/v1/accounts/ci", account));
+    }
+
     private async Task<TestApiClient> AddAgentAsync(string owner)
     {
         await Expect(_team.Ada.PutAsync("/api/v1/accounts/bot", new { kind = "agent", owner, roles = "operator".Split() }));

@@ -92,6 +92,11 @@ public sealed class PasskeySignInTests(ChromiumFixture browser)
         new Uri(page.Url).AbsolutePath.ShouldBe("/workers");
         problems.ShouldBeEmpty();
 
+        await database.ExecuteAsync("UPDATE user_accounts SET disabled_at = now()");
+        await page.ReloadAsync();
+        await page.GetByText("an admin disabled your account").WaitForAsync();
+        await PageQualityChecker.SaveScreenshotAsync(page, "Disabled");
+
         Task ClickAsync(string text) => page.Locator(".button").GetByText(text, new() { Exact = true }).ClickAsync();
 
         async Task SubmitPasswordAsync(string button)

@@ -13,6 +13,8 @@ using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
@@ -28,6 +30,8 @@ internal sealed class ServiceAccountEndpoints(
     AccessRevoker revoker,
     AccountTokenEndpoints tokenEndpoints,
     PolicyDataProvider policy,
+    IRegistryDirectory<BuiltInUser> users,
+    ApiSettings settings,
     WallClock clock
 )
 {
@@ -114,7 +118,7 @@ internal sealed class ServiceAccountEndpoints(
             : null;
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new MeAnswer
         {
-            TicketUrl = context.RequestServices.GetRequiredService<ApiSettings>().TicketUrl,
+            TicketUrl = settings.TicketUrl,
             AllowsStandingApprovals = policy.GetForTenant(actor.Tenant).Settings.AllowsStandingApprovals,
             SinglePerson = await context.RequestServices.GetRequiredService<SinglePersonMode>().IsActiveAsync(actor.Tenant),
             ProposalProblem = await context.RequestServices.GetRequiredService<DeciderDirectory>()
@@ -147,9 +151,22 @@ internal sealed class ServiceAccountEndpoints(
         if (body is null) return;
         var (account, isReadOnly, version) = AccountRequestParser.ReadAccount(
             NamedResourceHelper.GetResourceName(context), body, AuthenticatedCaller.FromContext(context).Actor, clock.Time.GetUtcNow());
+        if (await IsUnknownOwnerAsync(context, account.Owner))
+            body.Fail("owner", "is not a user. Check the spelling, or invite the person first");
         if (await body.ValidateOrWriteProblemAsync(context))
             await NamedResourceHelper.WriteEditResultAsync(
                 context, await editor.PutAccountAsync(account, NamedResourceHelper.GetAuthor(context, version), isReadOnly));
+    }
+
+    /// <summary>
+    /// A misspelled owner would let the real one approve the account's runs. With an identity provider, any name can belong to a person
+    /// who has not signed in yet.
+    /// </summary>
+    private async Task<bool> IsUnknownOwnerAsync(HttpContext context, string owner)
+    {
+        var caller = AuthenticatedCaller.FromContext(context).Actor;
+        return settings.HasOnlyBuiltInAccounts && owner != caller.Person && users.Find(caller.Tenant, owner) is null
+            && (await FindAccountAsync(context))?.Owner != owner;
     }
 
     private async Task DeleteAccountAsync(HttpContext context) =>

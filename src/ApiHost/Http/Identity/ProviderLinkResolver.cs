@@ -10,7 +10,7 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// <summary>Gives a person one subject, whether they sign in at the identity provider or with their built-in account.</summary>
 internal sealed class ProviderLinkResolver(IRegistryDirectory<BuiltInUser> users, ApiSettings settings)
 {
-    private static readonly TokenValidationError Disabled = new("account", "is disabled");
+    public static TokenValidationError Disabled { get; } = new("account", "is disabled");
 
     /// <summary>Returns who a provider's token acts as. It keeps the roles that the provider gives it.</summary>
     /// <param name="providerSubject">The token's <c>sub</c> claim. Unlike an email address, it is never reassigned.</param>

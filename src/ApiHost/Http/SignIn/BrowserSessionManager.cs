@@ -62,7 +62,13 @@ internal sealed class BrowserSessionManager(TokenValidator validator, OidcTokenR
         if (properties?.GetTokenValue(OpenIdConnectParameterNames.AccessToken) is not { } token)
             return default;
         if (GetCookieOwner(context) != (properties.GetString(CookieOwnerKey) ?? "")) return default;
-        var caller = await validator.FindCallerAsync(token, context.RequestAborted);
+        var (caller, fault) = await validator.ValidateAsync(token, context.RequestAborted);
+        if (fault == ProviderLinkResolver.Disabled)
+        {
+            await SignOutAsync(context);
+            return new BrowserToken(null, "") { IsDisabled = true };
+        }
+
         if (properties.GetTokenValue(OpenIdConnectParameterNames.RefreshToken) is not { } refreshToken || settings.ConsoleClientId is null
             || (caller is not null && caller.TokenExpiresAt - clock.Time.GetUtcNow() > RefreshMargin))
             return new BrowserToken(caller, token);
@@ -139,6 +145,9 @@ internal readonly record struct BrowserToken(AuthenticatedCaller? Caller, string
 {
     /// <summary>Whether a user is signed in, but the identity provider is currently unable to refresh the token.</summary>
     public bool IsIssuerUnavailable { get; init; }
+
+    /// <summary>Whether the sign-in ended because an admin disabled the user.</summary>
+    public bool IsDisabled { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => Caller?.Actor.Subject ?? "";

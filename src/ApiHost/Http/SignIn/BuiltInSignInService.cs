@@ -14,10 +14,12 @@ internal sealed class BuiltInSignInService(AccessTokenService tokens, TokenValid
 
     public CliLoginAnswer CliLogin => new(options.Issuer, options.CliClientId, null, "offline_access", UserAccountOptions.CliRedirectUri, "consent");
 
-    /// <summary>Returns a new token for the browser's sign-in, or the default value if it has none.</summary>
+    /// <summary>Returns a new token for the browser's sign-in, or no caller if it has none.</summary>
     public async Task<BrowserToken> CreateTokenAsync(HttpContext context)
     {
-        if (await context.RequestServices.GetRequiredService<BrowserSignInService>().FindAsync(context) is not { } signIn) return default;
+        var browser = context.RequestServices.GetRequiredService<BrowserSignInService>();
+        if (await browser.FindAsync(context) is not { } signIn)
+            return new BrowserToken(null, "") { IsDisabled = await browser.IsDisabledAsync(context) };
         var token = tokens.CreateConsoleToken(signIn);
         return new BrowserToken(await validator.FindCallerAsync(token, context.RequestAborted), token);
     }

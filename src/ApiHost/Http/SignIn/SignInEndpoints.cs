@@ -74,7 +74,8 @@ internal sealed class SignInEndpoints(
     {
         if (!await ValidateOriginOrWriteProblemAsync(context)) return;
         var token = await browserSessions.GetOrRefreshTokenAsync(context);
-        if (token.Caller is null && builtIn is not null && await builtIn.CreateTokenAsync(context) is { Caller: not null } builtInToken)
+        if (token.Caller is null && builtIn is not null
+            && await builtIn.CreateTokenAsync(context) is ({ Caller: not null } or { IsDisabled: true }) and var builtInToken)
             token = builtInToken;
         await WriteSignInStatusAsync(context, token);
     }
@@ -179,6 +180,7 @@ internal sealed class SignInEndpoints(
             json.WriteString("why_not", settings.IsDevelopment ? denialReason : null);
             json.WriteEndObject();
             json.WriteBoolean("issuer_away", browserToken.IsIssuerUnavailable);
+            if (browserToken.IsDisabled) json.WriteBoolean("account_disabled", true);
             json.WriteString("issuer_sign_out", signOutUrl);
             json.WriteEndObject();
         });

@@ -1,6 +1,6 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { get, Problem, put } from '../api/request'
+import { type Problem, put } from '../api/request'
 import { useMe } from '../api/session'
 import type { ServiceAccount } from '../api/wire'
 import { useDraft, useDraftState } from '../design/drafts'
@@ -20,12 +20,6 @@ interface More {
 const kinds = [['account', 'Automation (script or pipeline)'], ['agent', 'AI agent']] as const
 const roles = [['operator', 'Start and manage runs'], ['reader', 'Run only commands that read'], ['viewer', 'View only']] as const
 
-/** A misspelled owner would let the real one approve the account's runs. */
-async function requirePerson(name: string): Promise<void> {
-  const people = await get('/api/v1/people', { params: { query: { text: name, limit: 200 } } })
-  if (!people.items.some((person) => person.name === name)) throw new Problem(400, { errors: { owner: ['must be a person who has signed in'] } })
-}
-
 /** Adds an account, or changes the one that is given. What the API refuses is said at its field. */
 export function AccountForm({ account: current, onClose, onDone }: { account?: ServiceAccount; onClose: () => void; onDone: (account: ServiceAccount) => void }) {
   const me = useMe()
@@ -37,8 +31,6 @@ export function AccountForm({ account: current, onClose, onDone }: { account?: S
   const wrong = problemsOf(refused, fields)
   const set = (change: Partial<AccountFields>) => setFields((f) => ({ ...f, ...change }))
   const save = async () => {
-    const owner = fields.owner.trim()
-    if (![account?.owner, me.subject, ''].includes(owner)) await requirePerson(owner)
     const saved = await put('/api/v1/accounts/{id}', { params: { path: { id: fields.name.trim() } }, body: bodyOf(fields, account) })
     void queries.invalidateQueries({ queryKey: ['accounts'] })
     onDone(saved)

@@ -33,6 +33,8 @@ export interface SignIn {
   whyNot: string | null
   /** True after a session that ended by itself. */
   ended: boolean
+  /** True if the session ended because an admin disabled the account. */
+  isDisabled?: boolean | undefined
   /** True while the issuer does not answer and somebody who was signed in waits for it. */
   issuerAway: boolean
   /** After signing out here: the address that signs out at the issuer too. */
@@ -69,6 +71,7 @@ interface Answer {
   session: Session | null
   ways: { issuer: string | null; built_in_url?: string; development: Person[]; why_not: string | null }
   issuer_away: boolean
+  account_disabled?: boolean
   issuer_sign_out: string | null
 }
 
@@ -94,6 +97,7 @@ function applyAnswer(answer: Answer) {
     development: ways.development,
     whyNot: ways.why_not,
     ended: session ? false : state.ended,
+    isDisabled: !session && (answer.account_disabled ?? state.isDisabled),
     issuerAway: answer.issuer_away,
     issuerSignOut: answer.issuer_sign_out,
   })

@@ -25,7 +25,7 @@ export function SignInPage({ keepsPage }: { keepsPage: boolean }) {
     window.addEventListener('focus', resume)
     return () => window.removeEventListener('focus', resume)
   }, [keepsPage])
-  const { status, issuer, builtInUrl, development, whyNot, ended, issuerAway, issuerSignOut } = useSignIn()
+  const { status, issuer, builtInUrl, development, whyNot, ended, isDisabled, issuerAway, issuerSignOut } = useSignIn()
   const [problem, setProblem] = useState<string | null>(refusals[new URLSearchParams(location.search).get('sign_in') ?? ''] ?? null)
   const returnPath = encodeURIComponent(location.pathname + (location.search.includes('sign_in=') ? '' : location.search))
   const isOutage = issuerAway || new URLSearchParams(location.search).get('sign_in') === 'issuer_unavailable'
@@ -50,7 +50,8 @@ export function SignInPage({ keepsPage }: { keepsPage: boolean }) {
             You are signed out of Cavra but still signed in to your identity provider. <a href={issuerSignOut}>Sign out of the identity provider</a>
           </Note>
         )}
-        {ended && !problem && !issuerAway && (
+        {isDisabled && <WrongNote>You were signed out because an admin disabled your account. To sign in again, ask an admin to enable it.</WrongNote>}
+        {ended && !isDisabled && !problem && !issuerAway && (
           <Note tone="wait" icon="clock">
             You were signed out, because your sign-in expired or an admin changed your account. Sign in again to continue where you left off.
             {keepsPage && ' What you typed stays in this tab, so come back here afterward.'}
