@@ -48,9 +48,19 @@ internal sealed class CloudCommandHandler(StepCommandRunner commands, NetworkTar
             await invocation.Pump.WriteStatusAsync(notice + "\n");
 
         var result = await commands.RunAsync(invocation, cancellationToken);
-        foreach (var refusal in result.Outcome == StepOutcome.Succeeded ? [] : proxy?.Refusals ?? [])
+        foreach (var refusal in result.Outcome == StepOutcome.Succeeded ? [] : ListRefusals(proxy, step, cloud))
             await invocation.Pump.WriteStatusAsync($"network: {step.Redactor.MaskText(refusal)}\n");
         return result;
+    }
+
+    /// <summary>The worker does not see a connection that bypasses the proxy, but it knows where the cloud's URL leads.</summary>
+    private static IEnumerable<string> ListRefusals(PatternProxy? proxy, StepExecution step, PlannedCloud cloud)
+    {
+        var refusals = proxy?.Refusals ?? [];
+        if (step.Planned!.Login == TargetLogins.None
+            || !Uri.TryCreate(step.Environment.GetValueOrDefault("AWS_ENDPOINT_URL"), UriKind.Absolute, out var url) || url.Port < 0)
+            return refusals;
+        return PatternProxy.FindUnlistedError(ListEndpoints(step, cloud), url.Host, url.Port) is { } error ? refusals.Union([error]) : refusals;
     }
 
     private static StepStartException CreateUnsupported() => new(StepReason.SandboxError, "a cloud has no automatic preview or undo");

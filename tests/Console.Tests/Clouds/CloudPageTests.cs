@@ -146,6 +146,21 @@ public sealed class CloudPageTests(ConsoleFixture fixture)
         await person.Page.GetByText("cloud notes").First.WaitForAsync();
     }
 
+    [Fact]
+    public async Task FailedCommand_CloudsUrlIsNotAnEndpoint_SaysThatCavraBlocksIt()
+    {
+        await SaveCloudAsync("moved", new() { ["AWS_ENDPOINT_URL"] = fixture.Address.AbsoluteUri });
+        using var requester = fixture.Installation.CreateClient("operator");
+        var run = await ReadAsync(requester.PostAsJsonAsync("/api/v1/commands", new { command = "touch missing/file", target = "cloud/moved" }));
+        await using var approver = await fixture.SignInAsync("approver");
+        var approval = await OpenApprovalAsync(approver, $"/executions/{run.GetProperty("session_id")}");
+
+        await approval.GetByRole(AriaRole.Button, new() { Name = "Approve", Exact = true }).ClickAsync();
+
+        await approver.Page.GetByText($":{fixture.Address.Port} is not one of the cloud's endpoints, so Cavra blocks").First.WaitForAsync();
+        await PageQualityChecker.SaveScreenshotAsync(approver.Page, "console-cloud-blocked");
+    }
+
     private static ILocator GetButton(IPage page, string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
     private static async Task StartAddingAsync(IPage page, string name, string provider, string credential)
@@ -208,7 +223,7 @@ public sealed class CloudPageTests(ConsoleFixture fixture)
         response.StatusCode.ShouldBeOneOf(HttpStatusCode.OK, HttpStatusCode.Accepted, HttpStatusCode.Conflict);
     }
 
-    private async Task SaveCloudAsync(string name)
+    private async Task SaveCloudAsync(string name, Dictionary<string, string>? variables = null)
     {
         await SaveTokenAsync($"{name}-write");
         using var admin = fixture.Installation.CreateClient("admin");
@@ -220,6 +235,7 @@ public sealed class CloudPageTests(ConsoleFixture fixture)
             programs = new List<string> { "touch" },
             write_credential = $"{name}-write",
             token_variable = "SERVICE_TOKEN",
+            variables = variables ?? [],
         };
         await ReadAsync(admin.PutAsJsonAsync($"/api/v1/clouds/{name}", cloud));
     }

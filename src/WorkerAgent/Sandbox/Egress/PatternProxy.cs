@@ -36,6 +36,15 @@ internal sealed class PatternProxy(ImmutableArray<string> endpoints, PatternAddr
         static string GetHost(string endpoint) => endpoint[..endpoint.LastIndexOf(':')];
     }
 
+    /// <summary>Returns why a connection is blocked, or null if an endpoint covers it.</summary>
+    internal static string? FindUnlistedError(ImmutableArray<string> endpoints, string name, int port)
+    {
+        var address = FormattableString.Invariant($"{name}:{port}");
+        var isListed = endpoints.Contains(address, StringComparer.OrdinalIgnoreCase)
+            || endpoints.Where(EndpointPattern.IsPattern).Any(pattern => EndpointPattern.Covers(pattern, name, port));
+        return isListed ? null : $"{address} is not one of the cloud's endpoints, so Cavra blocks connections to it";
+    }
+
     internal PinnedNetworkTarget CreateTarget() => new("127.0.0.1", IPAddress.Loopback, new Uri(Url).Port) { Negotiate = NegotiateAsync };
 
     /// <exception cref="IOException">The request was refused.</exception>
@@ -105,8 +114,8 @@ internal sealed class PatternProxy(ImmutableArray<string> endpoints, PatternAddr
     private async Task<IProxyConnection> ConnectToNameAsync(string name, int port, CancellationToken cancellationToken)
     {
         var isExact = endpoints.Contains(FormattableString.Invariant($"{name}:{port}"), StringComparer.OrdinalIgnoreCase);
-        if (!isExact && !endpoints.Where(EndpointPattern.IsPattern).Any(pattern => EndpointPattern.Covers(pattern, name, port)))
-            throw new IOException($"{name}:{port} is not one of the cloud's endpoints");
+        if (FindUnlistedError(endpoints, name, port) is { } unlisted)
+            throw new IOException(unlisted);
         if (resolver.GatewayPorts.Contains(port))
             throw new IOException(EgressAddressPolicy.FormatGatewayPortError(name, port));
 
