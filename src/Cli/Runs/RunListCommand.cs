@@ -98,6 +98,10 @@ internal static class RunListCommand
         return ids;
     }
 
+    /// <summary>On a terminal, a typed change has the title of its request. Scripts get its command.</summary>
+    internal static string FormatTitle(CliOutputPrinter printer, SessionView run) =>
+        printer.MaxWidth is not null && run.Recap.Headline is { Length: > 0 } headline ? headline : run.Title;
+
     private static void PrintMatches(CliOutputPrinter printer, SessionViewPage page) => printer.PrintTable(
         page.Items,
         page.NextCursor.Length > 0 ? "no recent runs match" : "no runs match",
@@ -106,13 +110,16 @@ internal static class RunListCommand
         new("CREATED", run => run.CreatedAt.ToLocalTimeText()),
         new("BY", run => printer.FormatPerson(run.RequestedBy)) { IsOptional = true },
         new("TARGET", RunRecordPrinter.FormatTargets) { IsFreeText = true },
-        new("TITLE", run => run.Title) { IsFreeText = true });
+        new("TITLE", run => FormatTitle(printer, run)) { IsFreeText = true });
 
     private static void PrintRuns(CliOutputPrinter printer, SessionViewPage page, HashSet<long> awaitingAnswer)
     {
         TableColumn<SessionView>[] first =
         [
-            new("ID", run => run.SessionId.ToText()), new("TICKET", run => run.TicketId), new("RUNBOOK", run => printer.MaxWidth is not null && run is { RunbookId: "command", Title.Length: > 0 } ? run.Title : run.RunbookId)
+            new("ID", run => run.SessionId.ToText()), new("TICKET", run => run.TicketId),
+            new("RUNBOOK", run => printer.MaxWidth is not null && run is { RunbookId: "command", Title.Length: > 0 }
+                ? FormatTitle(printer, run)
+                : run.RunbookId)
             {
                 IsFreeText = page.Items.Any(run => run.RunbookId == "command"),
             },

@@ -25,7 +25,7 @@ internal static class TargetChangesPrinter
             new("RUN", run => run.SessionId.ToText()),
             new("STATE", StateNameFormatter.FormatRunState),
             new("BY", run => call.Printer.FormatPerson(run.RequestedBy)),
-            new("CHANGE", run => run.Title) { IsFreeText = true });
+            new("CHANGE", run => RunListCommand.FormatTitle(call.Printer, run)) { IsFreeText = true });
         if (page.NextCursor.Length > 0)
             call.Printer.PrintStatus($"to see more: {CliExecutable.Name} run list --changes {listOption}");
     }

@@ -68,6 +68,23 @@ public sealed class SubmittedRunOutputTests
         cli.Out.ShouldContain("failed (rolled back)");
     }
 
+    [Theory]
+    [InlineData("--changes")]
+    [InlineData("--limit=5")]
+    public async Task RunList_TypedChangeOnATerminal_ShowsTheTitleOfItsRequest(string option)
+    {
+        await using var api = (await StandInApi.StartAsync()).AddResponse("GET /api/v1/executions", """
+            {"items":[{"session_id":7,"state":"completed",
+            "runbook_id":"command","title":"sed -i s/a/b/ app.ini","recap":{"headline":"Edit app.ini"} }]}
+            """);
+        using var cli = new CliTestHarness(api) { Width = 150 };
+
+        (await cli.RunAsync("run", "list", option)).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldContain("Edit app.ini");
+        cli.Out.ShouldNotContain("sed -i");
+    }
+
     [Fact]
     public async Task Approvals_DiffWithTabs_IndentsItAndEscapesEverythingElse()
     {
