@@ -36,6 +36,7 @@ public sealed class ConsoleInventoryTests(ConsoleFixture fixture)
         await ConsoleTestRunbooks.SaveRunbookAsync(client, "rb-added", "runbook_id: rb-added\ntitle: Added\nhosts: added-1\nsteps: [{command: [uptime]}]");
         await page.GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
         await page.GetByRole(AriaRole.Dialog).GetByText("runbook rb-added").WaitForAsync();
+        await PageQualityChecker.SaveScreenshotAsync(page, "console-remove-host");
         (await PageQualityChecker.FindAccessibilityViolationsAsync(page, "'dialog'", "console-remove-host")).ShouldBeEmpty();
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
         await page.GetByRole(AriaRole.Heading, new() { Name = "Hosts", Exact = true }).WaitForAsync();

@@ -80,6 +80,23 @@ public sealed class ConsoleHomeTests(ConsoleFixture fixture)
     }
 
     [Fact]
+    public async Task Home_OldFailure_StaysUntilALaterRunResolvesIt()
+    {
+        await VolumeRunbook.SaveAsync(fixture);
+        await VolumeRunbook.RunToCompletionAsync(fixture, "INC-8221", "/srv/old", code: 3);
+        await using var person = await fixture.SignInAsync("operator2");
+        await person.Page.Clock.SetSystemTimeAsync(DateTime.UtcNow.AddDays(10));
+        await person.Page.GotoAsync("/");
+        var failure = person.Page.GetByRole(AriaRole.Region, new() { Name = "Failed" }).GetByText("no space left on /srv/old");
+        await failure.WaitForAsync();
+        await PageQualityChecker.SaveScreenshotAsync(person.Page, "console-home-failure");
+
+        await VolumeRunbook.RunToCompletionAsync(fixture, "INC-8221", "/srv/old");
+
+        await failure.WaitForAsync(new() { State = WaitForSelectorState.Detached });
+    }
+
+    [Fact]
     public async Task Home_PausedSession_IsListedAsBlockedAndResumesInTwoClicks()
     {
         using var operators = fixture.Installation.CreateClient("operator");

@@ -73,6 +73,32 @@ public sealed class TicketPageTests(ConsoleFixture fixture)
         (await PageQualityChecker.FindProblemsAsync(person, "console-host-access")).ShouldBeEmpty();
     }
 
+    [SshHostsFact]
+    public async Task Rerun_OnFailedHosts_NamesOnlyThose()
+    {
+        await fixture.Hosts!.RunCommandAsync("host-1", "touch ready");
+        await fixture.Hosts.RunCommandAsync("host-2", "touch ready");
+        using var admin = fixture.Installation.CreateClient("admin");
+        await ConsoleTestRunbooks.SaveRunbookAsync(admin, "rb-ready", """
+            title: Check readiness
+            inputs: [{name: servers, type: hosts}]
+            steps: [{name: Look, hosts: "{{inputs.servers}}", command: [ls, /home/deploy/ready], on_failure: fail, confidence_score: 0.99}]
+            """);
+        using var api = fixture.Installation.CreateClient("operator");
+        var inputs = new { servers = "host-1, host-2, host-3" };
+        using var started = await api.PostAsJsonAsync(
+            "/api/v1/executions", new { ticket_id = "READY-1", runbook_id = "rb-ready", environment_profile = "dev-flex", inputs });
+        started.IsSuccessStatusCode.ShouldBeTrue(await started.Content.ReadAsStringAsync());
+        await using var person = await fixture.SignInAsync("operator");
+        await person.Page.GotoAsync($"/executions/{(await started.Content.ReadFromJsonAsync<JsonNode>())!["session_id"]}");
+
+        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Rerun on failed hosts" }).ClickAsync();
+
+        await person.Page.Locator(".start > :not(form)").GetByText("host-3").First.WaitForAsync();
+        await PageQualityChecker.SaveScreenshotAsync(person.Page, "console-rerun");
+        (await person.Page.InnerTextAsync(".start")).ShouldNotContain("host-1");
+    }
+
     [Fact]
     public async Task RejectedRun_IsRequestedAgain_TheApproverSeesTheExplanation()
     {

@@ -13,7 +13,7 @@ interface Props {
   most: number
 }
 
-/** What failed lately, by runbook and reason, until it is seen or put right. */
+/** What failed, by runbook and reason, until it is seen or put right. */
 export function Failed({ open, seen, see, most }: Props) {
   const [all, setAll] = useState(false)
   const shown = all ? [...open, ...seen] : open.slice(0, most)

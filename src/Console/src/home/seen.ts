@@ -34,8 +34,8 @@ export function withSeen(seen: readonly [string, number][], groups: readonly Gro
 }
 
 /** What this person has seen, and how more is added. It is kept in this browser. */
-export function useSeen(): [(group: Group) => boolean, (groups: readonly Group[]) => void] {
-  const [seen, change] = useKept('seen', seenOf)
+export function useSeen(name: 'seen' | 'resolved' = 'seen'): [(group: Group) => boolean, (groups: readonly Group[]) => void] {
+  const [seen, change] = useKept(name, seenOf)
   const known = new Map(seen)
   return [(group) => isSeen(known, group), (groups) => change((old) => withSeen(old, groups))]
 }

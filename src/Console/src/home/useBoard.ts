@@ -7,7 +7,7 @@ import type { ApprovalItem, Session, Why } from '../api/shapes'
 import { useNow } from '../design/Time'
 import { isGeneratedTicket } from '../executions/profiles'
 import { failuresOf, flowOf, isRejectedCommand, mayWait, type Failures, type Flow } from './attention'
-import { daysAgo } from './numbers'
+import { mostSeen, useSeen } from './seen'
 
 /** Runs of one state that are asked for. */
 const most = 100
@@ -15,8 +15,10 @@ const most = 100
 const mostAsked = 12
 /** Kinds of failures that are looked after. */
 const mostGroups = 40
-/** Failures of so many days: from Monday morning one sees Friday. */
-const days = 3
+/** The newest failed runs that are read. Failed changes are also read separately, so that failed reads cannot displace them. */
+const mostFailedRuns = 200
+// The browser must be able to remember all of them as resolved.
+const mostFailedChanges = mostSeen - mostFailedRuns
 
 // Those that wait for a decision come with the approvals.
 const states = ['paused', 'queued', 'assigning_worker', 'executing', 'rollback'] as const
@@ -75,21 +77,23 @@ async function isResolved(run: Session, isChange: boolean, signal: AbortSignal):
   return later.some((other) => JSON.stringify(other.targets) === JSON.stringify(run.targets))
 }
 
-/** Failures of the last days by their reason, without those that were undone, or resolved by a later run. */
+/** Failures of any age by their reason, without those that were undone, or resolved by a later run. */
 export function useFailures(isSeen: (group: Failures<Session>) => boolean): { open: Failures<Session>[]; seen: Failures<Session>[] } {
-  const since = daysAgo(Date.now(), days)
   const failed = useQuery({
-    queryKey: ['sessions', 'failed', since],
+    queryKey: ['sessions', 'failed'],
     queryFn: async ({ signal }) => {
-      const query = { state: 'failed', since, limit: 200 }
-      const runs = (await list(query, signal)).filter((run) => run.recap?.outcome !== 'undone')
-      const changes = runs.length > 0 ? await list({ ...query, changes: true }, signal) : []
+      const newest = await list({ state: 'failed', limit: mostFailedRuns }, signal)
+      const changes = newest.length > 0 ? await list({ state: 'failed', changes: true, limit: mostFailedRuns }, signal) : []
+      const older = changes.filter((change) => change.session_id < (newest.at(-1)?.session_id ?? 0)).slice(0, mostFailedChanges)
+      const runs = [...newest, ...older].filter((run) => run.recap?.outcome !== 'undone')
       return { runs, changeIds: changes.map((run) => run.session_id) }
     },
     placeholderData: keepPreviousData,
   }).data
   const groups = failuresOf(failed?.runs ?? [])
-  const unseen = groups.filter((g) => !isSeen(g)).slice(0, mostGroups)
+  // Resolved failures are remembered, so that they are not checked again and leave room for older ones.
+  const [wasResolved, rememberResolved] = useSeen('resolved')
+  const unseen = groups.filter((g) => !isSeen(g) && !wasResolved(g)).slice(0, mostGroups)
   const resolved = useQueries({
     queries: unseen.map(({ newest }) => ({
       queryKey: ['sessions', 'resolved', newest.session_id],
@@ -97,6 +101,11 @@ export function useFailures(isSeen: (group: Failures<Session>) => boolean): { op
       staleTime: 30_000,
     })),
   })
+  const newlyResolved = unseen.filter((_, n) => resolved[n]?.data === true)
+  const resolvedIds = newlyResolved.map((g) => g.newest.session_id).join()
+  useEffect(() => {
+    if (resolvedIds) rememberResolved(newlyResolved)
+  }, [resolvedIds])
   return { open: unseen.filter((_, n) => resolved[n]?.data === false || resolved[n]?.isError), seen: groups.filter(isSeen) }
 }
 
