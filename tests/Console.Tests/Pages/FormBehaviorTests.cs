@@ -86,6 +86,8 @@ public sealed class FormBehaviorTests(ConsoleFixture fixture)
     public async Task Queue_ReloadedEditedAndDoubleClicked_SendsOneUnchangedRequestWithItsTicket()
     {
         await using var person = await fixture.SignInAsync("operator2");
+        // Until dev is selected, the live preview can refuse the command.
+        person.IsExpectedError = error => error.Contains("/api/v1/commands/preview", StringComparison.Ordinal);
         using var api = fixture.Installation.CreateClient("operator2");
         var page = person.Page;
         var command = page.GetByLabel("Command or query");
