@@ -17,7 +17,7 @@ public sealed class ApprovalPreviewTests(ConsoleFixture fixture)
           - name: Each host
             hosts: host-1, host-2, host-3
             steps:
-              - {name: Prepare, command: [touch, /tmp/greeting]}
+              - {name: Prepare, command: [touch, /tmp/greeting], irreversible: true}
               - name: Write the greeting
                 critical: true
                 preview: {shell: true, command: "echo welcome | diff -u /dev/null - || [ $? -eq 1 ]"}
