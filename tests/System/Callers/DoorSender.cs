@@ -120,6 +120,7 @@ internal sealed class DoorSender(DoorFixture site, Door door, string ticket, boo
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            UseShellExecute = false,
         };
         foreach (var name in (string[])["SSH_AUTH_SOCK", "XDG_CONFIG_HOME", "XDG_CACHE_HOME", "CAVRA_API", "CAVRA_TOKEN", "CAVRA_CONTEXT"])
             start.Environment.Remove(name);

@@ -38,7 +38,7 @@ export function useQueue(investigation: number | undefined, initial: CommandLine
   const hasStaleOptions = !hasQueue && Object.keys(options).length > 0
   useEffect(() => {
     if (hasStaleOptions) setOptions(() => ({}))
-  }, [hasStaleOptions])
+  }, [hasStaleOptions, setOptions])
   const changeOptions = (changed: RunOptions) => {
     if (hasQueue && Object.keys(changed).length > 0) setOptions((earlier) => ({ ...earlier, ...changed }))
   }
