@@ -38,8 +38,8 @@ public sealed class CertificateLoginTests(DefaultInstallationFixture fixture)
 
         events[^1]["event"]!.GetValue<string>().ShouldBe("session.completed", string.Join('\n', events.TakeLast(4).Select(e => e.ToJsonString())));
         var issued = events.Where(e => e["event"]!.GetValue<string>() == "certificate.issued").Select(e => e["payload"]!).ToList();
-        // A preview runs again right before its step.
-        issued.Count.ShouldBe(5);
+        // A preview runs again right before its step, and saving the change for an undo takes two more calls.
+        issued.Count.ShouldBe(7);
         var log = await File.ReadAllTextAsync(Path.Combine(hosts["trusting"].Root, "var/log/auth.log"));
         foreach (var payload in issued)
         {
