@@ -88,7 +88,7 @@ internal static class HostSettings
     public static readonly Setting SandboxNetwork = new("SANDBOX:NETWORK_ALLOW", "", "comma-separated networks such as 10.1.0.0/16",
         "Networks that steps can reach even though they are blocked by default (docs/reference/sandbox.md).");
     public static readonly Setting Runbooks = new("RUNBOOKS", "", "a path",
-        "Folder of sample runbooks for a development instance. Default: the samples in the source tree.");
+        "Folder of sample runbooks. Outside development, only rb-host-logins is loaded. Default: the packaged samples.");
     public static readonly Setting LogLevel = new("LOG_LEVEL", "INFO", "TRACE, DEBUG, INFO, WARN or ERROR",
         "Minimum log level. Workers also read this option.");
     public static readonly Setting LogStdout = new("LOG_STDOUT", "", "off", "Writes logs only to the log file.");

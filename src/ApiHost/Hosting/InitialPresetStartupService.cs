@@ -1,19 +1,13 @@
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Policy;
 using Cavra.Actors.Application.Registries;
-using Cavra.Actors.Application.SampleData;
-using Cavra.Actors.Evidence.Controls;
 using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>
-/// Activates <c>CAVRA_INITIAL_PRESET</c> under the same conditions as an admin's first choice: only in a new tenant. That tenant also gets
-/// the runbook that <c>cavra host audit</c> needs.
-/// </summary>
+/// <summary>Activates <c>CAVRA_INITIAL_PRESET</c> under the same conditions as an admin's first choice: only in a new tenant.</summary>
 internal sealed partial class InitialPresetStartupService(
-    PolicyPresetService presets, SampleRunbookLoader samples, ApiSettings settings, IConfiguration configuration,
-    ILogger<InitialPresetStartupService> logger) : IHostedLifecycleService
+    PolicyPresetService presets, ApiSettings settings, ILogger<InitialPresetStartupService> logger) : IHostedLifecycleService
 {
     /// <inheritdoc/>
     public async Task StartedAsync(CancellationToken cancellationToken)
@@ -23,8 +17,6 @@ internal sealed partial class InitialPresetStartupService(
         if (!await presets.CanChooseAloneAsync(actor, cancellationToken)) return;
         var outcome = await presets.ChoosePresetAsync(new ChangeAuthor(actor, null), preset, "Chosen at installation", cancellationToken);
         if (outcome.Item is null) LogNotActivated(preset);
-        if (!settings.IsDevelopment && SampleRunbookStartupService.FindSampleFolder(configuration) is { } folder)
-            await samples.AddIfMissingAsync(folder, HostLoginsControl.LogCollectorRunbookId, actor, cancellationToken);
     }
 
     /// <inheritdoc/>

@@ -1,10 +1,12 @@
 using Cavra.Actors.Application.SampleData;
+using Cavra.Actors.Evidence.Controls;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
 /// <summary>
-/// Loads the sample runbooks when a development instance starts. The folder is <c>CAVRA_RUNBOOKS</c> if that is set. Otherwise, it is the
-/// <c>runbooks</c> folder in <c>CAVRA_HOME</c>, next to the executable or in the enclosing source tree.
+/// Loads the sample runbooks when a development instance starts. Any other server gets only the one that <c>cavra host audit</c> needs.
+/// The folder is <c>CAVRA_RUNBOOKS</c> if that is set. Otherwise, it is the <c>runbooks</c> folder in <c>CAVRA_HOME</c>, next to the
+/// executable or in the enclosing source tree.
 /// </summary>
 internal sealed class SampleRunbookStartupService(SampleRunbookLoader loader, ApiSettings settings, IConfiguration configuration)
     : IHostedLifecycleService
@@ -14,9 +16,16 @@ internal sealed class SampleRunbookStartupService(SampleRunbookLoader loader, Ap
     /// </summary>
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
-        if (!settings.IsDevelopment || FindSampleFolder(configuration) is not { } folder)
+        if (FindSampleFolder() is not { } folder) return;
+        if (settings.IsDevelopment)
+        {
+            var tenants = DevelopmentFileWriter.Users.Select(user => user.Tenant).Distinct();
+            await loader.LoadSamplesAsync(folder, [.. tenants], settings.Data, cancellationToken);
             return;
-        await loader.LoadSamplesAsync(folder, [.. DevelopmentFileWriter.Users.Select(p => p.Tenant).Distinct()], settings.Data, cancellationToken);
+        }
+
+        foreach (var tenant in new[] { settings.AdminTenant, settings.Claims.DefaultTenant }.OfType<string>().Distinct())
+            await loader.AddIfMissingAsync(folder, HostLoginsControl.LogCollectorRunbookId, new(tenant), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -34,7 +43,7 @@ internal sealed class SampleRunbookStartupService(SampleRunbookLoader loader, Ap
     /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    internal static string? FindSampleFolder(IConfiguration configuration)
+    private string? FindSampleFolder()
     {
         if (configuration["RUNBOOKS"] is { Length: > 0 } configured)
             return Directory.Exists(configured) ? configured : null;

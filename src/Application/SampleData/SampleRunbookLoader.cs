@@ -47,13 +47,16 @@ public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFile
     }
 
     /// <summary>Saves one YAML sample, unless the tenant has a runbook with its ID. A failure is logged.</summary>
-    public async Task AddIfMissingAsync(string folder, string id, Actor actor, CancellationToken cancellationToken)
+    public async Task AddIfMissingAsync(string folder, string id, TenantId tenant, CancellationToken cancellationToken)
     {
         try
         {
+            var catalog = grains.GetGrain<IRunbookCatalog>(tenant.Value);
+            if (await catalog.GetRunbookAsync(id, null) is not null) return;
             var text = await File.ReadAllTextAsync(Path.Combine(folder, id + ".yaml"), cancellationToken);
+            var actor = Actor.ForSystem(tenant) with { Roles = [Roles.Admin] };
             var command = new PutRunbook(actor, id, text, "application/yaml", null, null) { IsCreateOnly = true };
-            var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).SaveRunbookAsync(command);
+            var reply = await catalog.SaveRunbookAsync(command);
             if ((reply.Refusal?.Detail ?? reply.Problems.FirstOrDefault()?.Message) is { } problem) LogSampleRefused(id, problem);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
