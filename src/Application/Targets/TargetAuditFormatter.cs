@@ -19,8 +19,7 @@ internal static class TargetAuditFormatter
         where T : class, IInventoryTarget, IRegistryItem<T>
     {
         var parts = new List<string> { summary };
-        if (before is not null && after is not null && before.Environment != after.Environment)
-            parts.Add($"environment: {before.Environment.ToWireName()} -> {after.Environment.ToWireName()}");
+        if (before?.Environment != after?.Environment) parts.Add($"environment: {FormatEnvironment(before)} -> {FormatEnvironment(after)}");
         if (after is not null)
             parts.AddRange(ListAuditedValues(kind, before, after));
         foreach (var key in (before?.Labels.Keys ?? []).Union(after?.Labels.Keys ?? []).Order(StringComparer.Ordinal))
@@ -41,6 +40,8 @@ internal static class TargetAuditFormatter
         return kind.Fields.Where(f => f.IsAudited && !TargetValues.AreEqual(f.GetValue(before), f.GetValue(after)))
             .Select(f => $"{f.Name}: {FormatValue(f.GetValue(before))} -> {FormatValue(f.GetValue(after))}");
     }
+
+    private static string FormatEnvironment(IInventoryTarget? target) => target?.Environment.ToWireName() ?? "(none)";
 
     private static string FormatValue(object? value) => value is null ? "(default)" : TargetValues.Format(value);
 
