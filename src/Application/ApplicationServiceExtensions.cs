@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Comments;
 using Cavra.Actors.Application.Credentials;
@@ -44,6 +45,8 @@ public static class ApplicationServiceExtensions
         .AddSingleton<GrantOfferBuilder>()
         .AddSingleton<ScheduleBlockFinder>()
         .AddSingleton<DependentRunService>()
+        .AddSingleton<ConfigurationDependentFinder>()
+        .AddSingleton<AccountOwnerChecker>()
         .AddSingleton<GrantRequestService>()
         .AddSingleton<GrantVariantPlanner>()
         .AddSingleton<GrantService>()

@@ -102,6 +102,7 @@ internal static class ApiJsonSerialization
 [JsonSerializable(typeof(HostKeyScan))]
 [JsonSerializable(typeof(Page<CredentialReference>))]
 [JsonSerializable(typeof(RemovalPreview))]
+[JsonSerializable(typeof(AccountOwner))]
 [JsonSerializable(typeof(Page<NotificationConnectorView>))]
 [JsonSerializable(typeof(WorkerEnrollment))]
 [JsonSerializable(typeof(IssuedWorkerToken))]

@@ -26,7 +26,12 @@ public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory 
     public Task<EditResult<ServiceAccount>> PutAccountAsync(ServiceAccount account, ChangeAuthor author, bool? isReadOnly = null)
     {
         var defaultReads = ServiceAccountRules.GetDefaultReadsPerDay(account);
-        return PutItemAsync(account.Name, author, "account.put", (before, _) => new(account with
+        return PutItemAsync(
+            account.Name, author, "account.put",
+            (before, _) => AuditAccountRules.CheckAdminChange(before) is { } refusal ? new(null, refusal) : new(Merge(before)),
+            (_, after) => ServiceAccountFormatter.FormatPermissions(after));
+
+        ServiceAccount Merge(ServiceAccount? before) => account with
         {
             Tokens = before?.Tokens ?? [],
             Enabled = before?.Enabled ?? true,
@@ -35,8 +40,29 @@ public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory 
             ReadsPerDay = account.ReadsPerDay ?? (before is null ? defaultReads : before.ReadsPerDay),
             CreatedAt = before?.CreatedAt ?? Time.GetUtcNow(),
             CreatedBy = before?.CreatedBy ?? author.Actor.Subject,
-        }), (_, after) => ServiceAccountFormatter.FormatPermissions(after));
+        };
     }
+
+    /// <summary>Creates a token for the calling auditor's own account, and revokes their earlier one. The first call adds the account.</summary>
+    public Task<EditResult<ServiceAccount>> IssueAuditTokenAsync(DateTimeOffset expiresAt, ChangeAuthor author)
+    {
+        if (author.Actor.Owner is not null)
+            return Task.FromResult(EditResult<ServiceAccount>.FromRefusal(ApiError.PersonRequired, "Only an auditor's own login can get this token."));
+        var created = AuditAccountRules.Create(author.Actor.Person, Time.GetUtcNow());
+        return PutItemAsync(created.Name, author, "account.token.create", (before, _) =>
+        {
+            var account = before ?? created;
+            if (CheckOwnAuditAccount(account, author) is { } taken) return new(null, taken);
+            if (ServiceAccountRules.CheckAccountStatus(account, null, Time.GetUtcNow()) is { } disabled) return new(null, disabled);
+            return AddNewToken(account, RevokeAll(account.Tokens, author), expiresAt, author);
+        }, (_, after) => FormatTokenForAudit(after.Tokens[0]));
+    }
+
+    /// <summary>Revokes the calling auditor's token.</summary>
+    public Task<EditResult<ServiceAccount>> RevokeAuditTokenAsync(ChangeAuthor author) => UpdateItemAsync(
+        AuditAccountRules.GetName(author.Actor.Person), author, "account.token.revoke",
+        a => CheckOwnAuditAccount(a, author) is { } taken ? new(null, taken) : new(a with { Tokens = RevokeAll(a.Tokens, author) }),
+        a => a.Tokens[0].Id);
 
     /// <summary>Removes an account and its tokens.</summary>
     public Task<EditResult<ServiceAccount>> RemoveAccountAsync(string name, ChangeAuthor author) =>
@@ -53,13 +79,16 @@ public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory 
     /// <summary>Creates a token. Its secret is returned only in the result and is never stored.</summary>
     public Task<EditResult<ServiceAccount>> CreateTokenAsync(string name, DateTimeOffset expiresAt, ChangeAuthor author) =>
         UpdateItemAsync(
-            name, author, "account.token.create", a => AddNewToken(a, a.Tokens, expiresAt, author), a => FormatTokenForAudit(a.Tokens[0]));
+            name, author, "account.token.create",
+            a => AuditAccountRules.CheckAdminChange(a) is { } refusal ? new(null, refusal) : AddNewToken(a, a.Tokens, expiresAt, author),
+            a => FormatTokenForAudit(a.Tokens[0]));
 
     /// <summary>Creates a replacement for a token. The old token stays valid for at most <paramref name="overlap"/>.</summary>
     public Task<EditResult<ServiceAccount>> RotateTokenAsync(
         string name, string tokenId, DateTimeOffset expiresAt, TimeSpan overlap, ChangeAuthor author) =>
         UpdateItemAsync(name, author, "account.token.rotate", a =>
         {
+            if (AuditAccountRules.CheckAdminChange(a) is { } refusal) return new(null, refusal);
             var now = Time.GetUtcNow();
             var oldToken = a.Tokens.FirstOrDefault(t => t.Id == tokenId);
             if (oldToken is null) return CreateTokenNotFound(a, tokenId);
@@ -98,6 +127,17 @@ public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory 
     private static EditResult<ServiceAccount> CreateTokenNotFound(ServiceAccount account, string tokenId) =>
         EditResult<ServiceAccount>.FromRefusal(ApiError.NotFound,
             $"Service account {account.Name} has no token {tokenId}. View the account to list its tokens.");
+
+    private static Refusal? CheckOwnAuditAccount(ServiceAccount account, ChangeAuthor author) =>
+        AuditAccountRules.IsAuditAccount(account) && account.Owner == author.Actor.Person
+            ? null
+            : Refusal.Create(ApiError.Forbidden, $"Another service account has the name {account.Name}. Ask an admin to remove it.");
+
+    private ImmutableArray<AccountToken> RevokeAll(ImmutableArray<AccountToken> tokens, ChangeAuthor author)
+    {
+        var now = Time.GetUtcNow();
+        return [.. tokens.Select(token => token.IsActive(now) ? MarkRevoked(token, now, author) : token)];
+    }
 
     private EditResult<ServiceAccount> AddNewToken(
         ServiceAccount account, ImmutableArray<AccountToken> tokens, DateTimeOffset expiresAt, ChangeAuthor author)

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Notifications;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Wire;
@@ -52,22 +53,43 @@ public sealed class NotificationChannelEditor(
         return result;
     }
 
-    /// <summary>Replaces what a channel sends, and keeps where it sends it.</summary>
-    public async Task<EditResult<NotificationChannel>> PutFiltersAsync(NotificationChannel requested, ChangeAuthor author)
+    /// <summary>Replaces a channel, and keeps the saved secrets and headers that the request omits.</summary>
+    public async Task<EditResult<NotificationChannel>> PutKeepingSecretsAsync(
+        NotificationChannel requested, IReadOnlyDictionary<string, string> settings, ChangeAuthor author)
     {
         await _directory.RefreshAsync(CancellationToken.None);
         if (!_directory.GetItems(author.Actor.Tenant).TryGetValue(requested.Name, out var existing))
             return EditResult<NotificationChannel>.FromRefusal(ApiError.NotFound, "The channel was not found.");
+        if (author.ExpectedVersion is { } expected && expected != existing.Version)
+            return EditResult<NotificationChannel>.FromRefusal(ApiError.VersionConflict, FormatConflictMessage(existing.Name, existing, expected));
+        if (requested.Type.Length > 0 && requested.Type != existing.Type)
+            return EditResult<NotificationChannel>.ForInvalidField("type", "cannot change while the saved secrets are kept");
         try
         {
-            var settings = await secrets.LoadAsync(existing, CancellationToken.None);
+            var saved = await secrets.LoadAsync(existing, CancellationToken.None);
+            var merged = ChannelSettingRules.KeepSecrets(saved, settings);
+            if (merged.Item is null) return new(null, merged.Refusal);
+
             // Without a version, a concurrent change of the secrets would be reverted.
-            var pinned = author with { ExpectedVersion = author.ExpectedVersion ?? existing.Version };
-            return await PutChannelAsync(requested with { Type = existing.Type }, settings, pinned);
+            return await PutChannelAsync(requested with { Type = existing.Type }, merged.Item, author with { ExpectedVersion = existing.Version });
         }
         catch (SealedValueException e)
         {
             return EditResult<NotificationChannel>.FromRefusal(ApiError.CredentialStore, e.Message);
+        }
+    }
+
+    /// <summary>Returns null for a channel from the configuration file, or if this server cannot decrypt the settings.</summary>
+    public async Task<ChannelSettings?> FindSettingsAsync(TenantId tenant, string name, CancellationToken cancellationToken)
+    {
+        if (!_directory.GetItems(tenant).TryGetValue(name, out var channel)) return null;
+        try
+        {
+            return ChannelSettingRules.Describe(await secrets.LoadAsync(channel, cancellationToken));
+        }
+        catch (SealedValueException)
+        {
+            return null;
         }
     }
 

@@ -30,6 +30,18 @@ public sealed class DependentRunService(IActiveRunReader activeRuns, IAccessStor
         return [.. found];
     }
 
+    public async Task<ImmutableArray<DependentRun>> ListRequestedByAsync(TenantId tenant, string subject, CancellationToken cancellationToken)
+    {
+        List<DependentRun> found = [];
+        foreach (var run in (await activeRuns.ListAsync(cancellationToken)).Where(run => run.Tenant == tenant && run.RequestedBy == subject))
+        {
+            var work = (await sessions.LoadSnapshotAsync(tenant, run.Id, null, cancellationToken))?.BuildRemainingWork();
+            if (work is not null) found.Add(new(run.Id, work.IsWithdrawable));
+        }
+
+        return [.. found];
+    }
+
     /// <summary>Call it after the item was removed.</summary>
     public async Task WithdrawAsync(ChangeAuthor author, RemovedItem item)
     {

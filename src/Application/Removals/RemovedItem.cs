@@ -1,4 +1,7 @@
 using Cavra.Actors.Access;
+using Cavra.Actors.Databases;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
@@ -21,6 +24,14 @@ public sealed record RemovedItem(string Kind, string Name, TargetEnvironment? En
     public bool AppliesTo(TargetEnvironment environment) => Environment is null || Environment == environment;
 
     public bool IsUsedBy(SessionPlan plan) => AppliesTo(plan.Environment) && plan.Steps.Any(IsUsedBy);
+
+    /// <summary>A target uses its logins and its jump host.</summary>
+    public bool IsUsedBy(IInventoryTarget target)
+    {
+        if (IsCredential) return AppliesTo(target.Environment) && TargetKinds.ListCredentialIds(target).Contains(Name, StringComparer.Ordinal);
+        var jumpHost = (target as InventoryHost)?.JumpHost ?? (target as InventoryDatabase)?.JumpHost;
+        return Kind == TargetKindNames.Host && jumpHost == Name;
+    }
 
     /// <summary>A planned step also lists the logins of its targets.</summary>
     public bool IsUsedBy(PlannedStep step) => IsCredential

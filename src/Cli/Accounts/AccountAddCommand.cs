@@ -100,8 +100,7 @@ internal sealed class AccountAddCommand(CliContext context)
             Version = call.GetValue(_replace) ? null : 0,
         };
         var stored = await call.Client.Accounts[call.GetValue(_name)].PutAsync(request, call.CancellationToken);
-        if (call.Printer.IsJson) call.Printer.PrintJson(stored);
-        else AccountCommands.PrintAccount(call, stored);
+        await AccountCommands.PrintCheckedAccountAsync(call, stored);
         if (stored.Tokens.Count == 0)
             call.Printer.PrintStatus(
                 $"To create a token for this account, run: {CliExecutable.Name} account token create {stored.Name}");

@@ -19,7 +19,7 @@ internal static class AccountCommands
             AccountAddCommand.Create(context),
             AccountEditCommand.Create(context),
             CreateListCommand(context),
-            AccountResource.CreateShowCommand(context, "Show a service account's permissions, run limits and tokens", PrintAccount),
+            AccountResource.CreateShowCommand(context, "Show a service account's permissions, run limits and tokens", PrintCheckedAccountAsync),
             CreateRemoveCommand(context),
             CreateEnableOrDisableCommand(context, "enable", "Enable a disabled service account", "enabled"),
             CreateEnableOrDisableCommand(context, "disable", "Disable a service account\n"
@@ -30,8 +30,22 @@ internal static class AccountCommands
             CreateAiAgentControlCommand(context, "resume-agents", "Allow requests from AI agents again after `cavra account stop-agents`", "resume"),
         };
 
-    /// <summary>Prints an account's properties and its tokens.</summary>
-    internal static void PrintAccount(ApiCommandContext call, ServiceAccount account)
+    /// <summary>Prints an account, and warns if its owner is unknown.</summary>
+    internal static async Task PrintCheckedAccountAsync(ApiCommandContext call, ServiceAccount account)
+    {
+        if (!call.Printer.TryPrintJson(account)) PrintAccount(call, account);
+        try
+        {
+            var owner = await call.Client.Accounts[account.Name].Owner.GetAsync(call.CancellationToken);
+            if (owner.Warning is { Length: > 0 } warning) call.Printer.PrintStatus($"warning: {warning}");
+        }
+        catch (CliFailureException)
+        {
+            // The account is saved and printed, so the command has succeeded.
+        }
+    }
+
+    private static void PrintAccount(ApiCommandContext call, ServiceAccount account)
     {
         var team = account.Team is { Length: > 0 } text ? $", team {text}" : "";
         call.Printer.PrintFields(
@@ -97,12 +111,17 @@ internal static class AccountCommands
     private static Command CreateRemoveCommand(CliContext context)
     {
         var name = AccountResource.CreateNameArgument();
+        var dependents = new DependentReporter();
         var command = new Command("remove", "Remove a service account and its tokens\nIts runs that have not begun to make changes are withdrawn.")
         {
-            name,
+            name, dependents.YesOption,
         };
         return command.WithApiHandler(context, "admin", async call =>
-            PrintChange(call, await call.Client.Accounts[call.GetValue(name)].DeleteAsync(call.CancellationToken), "removed"));
+        {
+            var account = call.Client.Accounts[call.GetValue(name)];
+            await dependents.ConfirmAsync(call, call.GetValue(name), account.Removal.Path);
+            return PrintChange(call, await account.DeleteAsync(call.CancellationToken), "removed");
+        });
     }
 
     private static int PrintChange(ApiCommandContext call, ServiceAccount account, string pastTense) => call.Printer.PrintResponse(account, () =>

@@ -26,6 +26,9 @@ internal sealed class AccountEditCommand() : ResourceEditCommand<ServiceAccount>
             ? Task.FromResult(SetField(call, option, call.Context.Time.GetUtcNow() + call.GetValue(lifetime)))
             : base.ReadChangeAsync(call, option, stored);
 
-    protected override Task<int> CompleteAsync(ApiCommandContext call, ServiceAccount saved, ServiceAccount former) =>
-        Task.FromResult(call.Printer.PrintResponse(saved, () => AccountCommands.PrintAccount(call, saved)));
+    protected override async Task<int> CompleteAsync(ApiCommandContext call, ServiceAccount saved, ServiceAccount former)
+    {
+        await AccountCommands.PrintCheckedAccountAsync(call, saved);
+        return ExitCodes.Ok;
+    }
 }

@@ -16,7 +16,7 @@ internal static class AccountTokenCommands
 
     private static Argument<string> CreateTokenIdArgument() => new("TOKEN") { Description = "Token ID, as listed by `cavra account show`" };
 
-    private static Option<TimeSpan?> CreateExpiresInOption() =>
+    internal static Option<TimeSpan?> CreateExpiresInOption() =>
         LifetimeOptionHelper.CreateDurationOption("--expires-in", "Token lifetime, up to 366d (default: 90d)");
 
     private static Command CreateIssueCommand(CliContext context)
@@ -65,7 +65,7 @@ internal static class AccountTokenCommands
         });
     }
 
-    private static int PrintNewToken(ApiCommandContext call, NewTokenAnswer token)
+    internal static int PrintNewToken(ApiCommandContext call, NewTokenAnswer token)
     {
         if (call.Printer.TryPrintJson(token)) return ExitCodes.Ok;
         call.Printer.PrintLine(token.Secret);

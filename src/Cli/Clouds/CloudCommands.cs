@@ -30,7 +30,7 @@ internal static class CloudCommands
             new("LABELS", cloud => TargetFormatter.FormatLabels(cloud.Labels))),
         Resource.CreateShowCommand(context, "Show a cloud's settings and its latest changes", PrintWithChangesAsync),
         CreateCheckCommand(context),
-        Resource.CreateTargetRemoveCommand(
+        Resource.CreateCheckedRemoveCommand(
             context, "Remove a cloud from the inventory, with the keys that `cavra cloud add` stored", CloudKeys.DeleteUnusedAsync),
     };
 

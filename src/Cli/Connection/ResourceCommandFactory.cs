@@ -49,21 +49,22 @@ internal sealed record ResourceCommandFactory<T>(string Noun, Func<CavraClient, 
         });
     }
 
-    /// <summary>Creates the <c>remove</c> command of a kind of target, which also names what depends on the target.</summary>
-    /// <param name="cleanUp">Deletes what the kind's <c>add</c> command stored for the removed target.</param>
-    internal Command CreateTargetRemoveCommand(CliContext context, string description, Func<ApiCommandContext, T, Task>? cleanUp = null)
+    /// <summary>Creates an admin's <c>remove</c> command, which first names what depends on the resource.</summary>
+    /// <param name="cleanUp">Deletes what the kind's <c>add</c> command stored for the removed resource.</param>
+    /// <param name="relation">The words before each kind of dependent.</param>
+    internal Command CreateCheckedRemoveCommand(
+        CliContext context, string description, Func<ApiCommandContext, T, Task>? cleanUp = null, string relation = "used by")
     {
         var name = CreateNameArgument();
-        return new Command("remove", description) { name }.WithApiHandler(context, "admin", call =>
+        var dependents = new DependentReporter(relation);
+        return new Command("remove", description) { name, dependents.YesOption }.WithApiHandler(context, "admin", async call =>
         {
             var path = GetResourcePath(call, call.GetValue(name));
-            return DependentReporter.RemoveAsync(call, path + "/removal", async () =>
-            {
-                var target = await call.Api.SendAsync<T>(new(HttpMethod.Delete, path), call.CancellationToken);
-                var exitCode = call.Printer.PrintResponse(target, $"{call.GetValue(name)} removed");
-                if (cleanUp is not null) await cleanUp(call, target);
-                return exitCode;
-            });
+            await dependents.ConfirmAsync(call, call.GetValue(name), path + "/removal");
+            var resource = await call.Api.SendAsync<T>(new(HttpMethod.Delete, path), call.CancellationToken);
+            var exitCode = call.Printer.PrintResponse(resource, $"{call.GetValue(name)} removed");
+            if (cleanUp is not null) await cleanUp(call, resource);
+            return exitCode;
         });
     }
 }

@@ -108,19 +108,18 @@ internal static class CredentialCommands
         var id = CreateIdArgument();
         var scope = new Option<string?>("--scope") { Description = "Remove only the value for this environment", HelpName = "dev|staging|prod" };
         scope.AcceptOnlyFromAmong(Environments);
-        var command = new Command("remove", "Remove a credential from one or all environments") { id, scope };
-        return command.WithApiHandler(context, "admin", call =>
+        var dependents = new DependentReporter();
+        var command = new Command("remove", "Remove a credential from one or all environments") { id, scope, dependents.YesOption };
+        return command.WithApiHandler(context, "admin", async call =>
         {
             var environment = call.GetValue(scope);
             var credential = call.Client.Credentials[call.GetValue(id)];
             var query = environment is null ? "" : $"?scope={environment}";
-            return DependentReporter.RemoveAsync(call, $"{credential.Path}/removal{query}", async () =>
-            {
-                var removed = await credential.DeleteAsync(new() { Scope = environment }, call.CancellationToken);
-                if (environment is not null || call.Printer.IsJson) PrintCredential(call, removed, "removed");
-                else call.Printer.PrintLine($"{call.GetValue(id)} removed from all environments");
-                return ExitCodes.Ok;
-            });
+            await dependents.ConfirmAsync(call, call.GetValue(id), $"{credential.Path}/removal{query}");
+            var removed = await credential.DeleteAsync(new() { Scope = environment }, call.CancellationToken);
+            if (environment is not null || call.Printer.IsJson) PrintCredential(call, removed, "removed");
+            else call.Printer.PrintLine($"{call.GetValue(id)} removed from all environments");
+            return ExitCodes.Ok;
         });
     }
 

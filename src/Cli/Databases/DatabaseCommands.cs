@@ -29,7 +29,7 @@ internal static class DatabaseCommands
         Resource.CreateShowCommand(context, "Show a database's connection settings, who can query it and its latest changes", PrintWithChangesAsync),
         CreateCheckCommand(context),
         DatabaseGrantsCommand.Create(context),
-        Resource.CreateTargetRemoveCommand(
+        Resource.CreateCheckedRemoveCommand(
             context, "Remove a database from the inventory, with the passwords that `cavra db add` stored", DatabasePasswords.DeleteUnusedAsync),
     };
 

@@ -17,6 +17,7 @@ internal static class EvidenceCommands
         EvidenceVerifyCommand.Create(context),
         EvidenceControlCommand.Create(context),
         AuditLogExportCommand.Create(context),
+        AuditTokenCommand.Create(context),
     };
 
     private static Command CreateKeyCommand(CliContext context) =>

@@ -20,7 +20,7 @@ internal static class HostCommands
         HostEditCommand.Create(context),
         CreateListCommand(context),
         Resource.CreateShowCommand(context, "Show a host, its SSH key fingerprints and the steps that recently ran on it", PrintHostWithHistoryAsync),
-        Resource.CreateTargetRemoveCommand(context, "Remove a host from the inventory"),
+        Resource.CreateCheckedRemoveCommand(context, "Remove a host from the inventory"),
         HostScanCommand.Create(context),
         HostTestCommand.Create(context),
         HostCheckCommand.Create(context),

@@ -26,7 +26,7 @@ internal static class KubeCommands
             new("LABELS", cluster => TargetFormatter.FormatLabels(cluster.Labels))),
         Resource.CreateShowCommand(context, "Show a cluster's connection settings, limits and latest changes", PrintWithChangesAsync),
         CreateCheckCommand(context),
-        Resource.CreateTargetRemoveCommand(
+        Resource.CreateCheckedRemoveCommand(
             context, "Remove a cluster, and the credential that `cavra kube add` stored for it", DeleteOwnCredentialAsync),
         KubeRbacCommand.Create(context),
     };

@@ -91,10 +91,15 @@ internal static class ChannelCommands
     private static Command CreateRemoveCommand(CliContext context)
     {
         var name = CreateNameArgument();
-        var command = new Command("remove", "Remove a notification channel\nIts undelivered notifications are marked as failed.") { name };
+        var dependents = new DependentReporter("the only channel for");
+        var command = new Command("remove", "Remove a notification channel\nIts undelivered notifications are marked as failed.")
+        {
+            name, dependents.YesOption,
+        };
         return command.WithApiHandler(context, "admin", async call =>
         {
             var channel = call.GetValue(name);
+            await dependents.ConfirmAsync(call, channel, call.Client.NotificationChannels[channel].Removal.Path);
             var removed = await call.Client.NotificationChannels[channel].DeleteAsync(call.CancellationToken);
             call.Printer.PrintResponse(removed, $"{channel} removed");
             if (removed.Pending > 0)

@@ -93,7 +93,12 @@ internal static class NextStepCatalog
         ([EmergencyLoginLimited], r => [r.SuggestLocal("To sign in normally", "login", ServerUrlParser.Format(r.Target.BaseUrl))]),
         ([ReviewOpen], r => [r.Suggest("Ask an auditor to run", "break-glass review", RefusedCommand.NullIfEmpty(r.Problem.BreakGlassId) ?? "ID", "--notes", "TEXT")]),
         ([AlreadyHeld], r => [r.Suggest("To list the holds", "retention holds")]),
-        ([HostInUse, JumpHostInvalid, InventoryFull], r => [r.Suggest("To list the hosts", "host list")]),
+        ([HostInUse], r =>
+        [
+            r.Suggest("To give a host another jump host", "host edit", "HOST", "--jump", "JUMP_HOST"),
+            r.Suggest("To give a database another jump host", "db edit", "DATABASE", "--jump-host", "JUMP_HOST"),
+        ]),
+        ([JumpHostInvalid, InventoryFull], r => [r.Suggest("To list the hosts", "host list")]),
         ([HostScanFailed], r => [r.Suggest("To fetch the keys from this machine", "host scan", r.Arguments.FirstOrDefault("HOST"))]),
         ([HostsNotImported], r => [r.Retry("After you correct the file, check it with", ["--dry-run"], ["--dry-run"])]),
         ([WorkerHasSessions], r => [r.Suggest("To let its runs finish first", "worker drain", r.Arguments.FirstOrDefault("ID"), "--reason", "Removal")]),

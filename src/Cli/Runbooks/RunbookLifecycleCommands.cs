@@ -25,10 +25,14 @@ internal static class RunbookLifecycleCommands
     internal static Command CreateRemoveCommand(CliContext context)
     {
         var id = CreateIdArgument();
-        return new Command("remove", "Delete a runbook and all its versions (only if it has never run)") { id }.WithApiHandler(context, "admin", async call =>
+        var dependents = new DependentReporter();
+        var command = new Command("remove", "Delete a runbook and all its versions (only if it has never run)") { id, dependents.YesOption };
+        return command.WithApiHandler(context, "admin", async call =>
         {
-            PrintStateChange(call, await call.Client.Runbooks[call.GetValue(id)].DeleteAsync(call.CancellationToken));
-            return ExitCodes.Ok;
+            var runbook = call.Client.Runbooks[call.GetValue(id)];
+            await dependents.ConfirmAsync(call, call.GetValue(id), runbook.Removal.Path);
+            var removed = await runbook.DeleteAsync(call.CancellationToken);
+            return call.Printer.PrintResponse(removed, $"{removed.RunbookId} {removed.State}");
         });
     }
 

@@ -18,8 +18,9 @@ internal static class SourceCommands
         CreateListCommand(context),
         Resource.CreateShowCommand(context, "Show the sync status and last error of a runbook source (a Git repository)", PrintRepositoryStatus),
         CreateSyncCommand(context),
-        Resource.CreateRemoveCommand(context, "admin", "Stop syncing runbooks from a source (a Git repository)\n"
-            + "Runbooks that have already been synced are kept."),
+        Resource.CreateCheckedRemoveCommand(
+            context, "Stop syncing runbooks from a source (a Git repository)\nRunbooks that have already been synced are kept.",
+            relation: "the source of"),
     };
 
     /// <summary>Syncs a repository now and prints its status. Returns a failure exit code if the sync reported a problem.</summary>

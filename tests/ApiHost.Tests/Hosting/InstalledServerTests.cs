@@ -59,7 +59,6 @@ public sealed class InstalledServerTests : IDisposable
             ["ADMIN_TENANT"] = "acme",
             ["ADMINS"] = "Ann@example.com,s-bob,eve@contoso.example",
             ["INITIAL_PRESET"] = "team",
-            ["RUNBOOKS"] = "",
             ["ADMINS_ARE_AUDITORS"] = "true",
             ["CLI:CLIENT_ID"] = "cli",
             ["PERSON_CLIENTS"] = "portal",
@@ -91,8 +90,6 @@ public sealed class InstalledServerTests : IDisposable
         var unlisted = host.CreateClient(CreateToken("'sub':'s-bob','name':'bob','azp':'self-registered'"));
         var vote = new { step_number = 1, approved = true };
         (await person.GetAsync("/api/v1/audit")).Status.ShouldBe(200);
-        (await person.GetAsync("/api/v1/runbooks"))["items"].EnumerateArray().Select(runbook => runbook.GetProperty("runbook_id").GetString())
-            .ShouldBe(["rb-host-logins"]);
         (await person.PostAsync("/api/v1/executions/1/approve", vote)).Status.ShouldBe(404);
         (await unlisted.PostAsync("/api/v1/executions/1/approve", vote)).ShouldBeProblem(403, "person_required")
             ["detail"].GetString().ShouldMention("self-registered ... CAVRA_PERSON_CLIENTS");
@@ -101,6 +98,33 @@ public sealed class InstalledServerTests : IDisposable
         var idToken = host.CreateClient(CreateToken("'sub':'s-bob','name':'bob','at_hash':'x'"));
         (await idToken.PostAsync("/api/v1/executions/1/approve", vote)).ShouldBeProblem(403, "person_required");
         (await person.GetAsync("/api/v1/diagnostics"))["checks"].ToString().ShouldNotContain("CAVRA_AGENTS__UNLISTED_CLIENTS");
+    }
+
+    /// <summary>Like an upgraded installation, this server activates no preset.</summary>
+    [Fact]
+    public async Task ProviderWithoutInitialPreset_HasTheHostAuditRunbook_AndChecksOwners()
+    {
+        await using var host = await TestApiServer.StartAsync(new()
+        {
+            ["JWKS"] = WriteJwks(),
+            ["ISSUER"] = Issuer,
+            ["CLAIMS:DEFAULT_TENANT"] = "acme",
+            ["RUNBOOKS"] = "",
+        });
+        var admin = host.CreateClient(CreateToken("'sub':'s-ann','roles':['admin']"));
+        var olga = host.CreateClient(CreateToken("'sub':'s-olga','email':'olga@example.com','email_verified':true,'roles':['approver']"));
+        Task<TestApiResponse> PutAsync(string owner) => admin.PutAsync("/api/v1/accounts/ci", new { kind = "account", owner });
+        async Task<string?> GetWarningAsync() => (await admin.GetAsync("/api/v1/accounts/ci/owner"))["warning"].GetString();
+
+        (await admin.GetAsync("/api/v1/runbooks"))["items"].EnumerateArray().Select(runbook => runbook.GetProperty("runbook_id").GetString())
+            .ShouldBe(["rb-host-logins"]);
+        (await PutAsync("olga@example.com")).Status.ShouldBe(201);
+        (await GetWarningAsync()).ShouldMention("No one ... olga@example.com");
+        (await olga.GetAsync("/api/v1/me")).Status.ShouldBe(200);
+        (await GetWarningAsync()).ShouldMention("olga@example.com ... s-olga");
+        (await PutAsync("s-olga")).Status.ShouldBe(200);
+        (await GetWarningAsync()).ShouldBeNull();
+        (await PutAsync("Olga@example.com"))["errors"].GetProperty("owner").ToString().ShouldContain("s-olga");
     }
 
     [Theory]

@@ -44,11 +44,11 @@ public class HostEndpointsTests(ApiFixture fixture)
 
         audit["items"].EnumerateArray().Select(a => a.GetProperty("detail").GetString()!.Replace('"', '\'')).Reverse().ShouldBe(
         [
-            "added; label site: (none) -> 'fra'; label team: (none) -> 'payments'; label tier: (none) -> '1'",
+            "added; environment: (none) -> dev; label site: (none) -> 'fra'; label team: (none) -> 'payments'; label tier: (none) -> '1'",
             "labels, environment; environment: dev -> prod; label role: (none) -> 'db'; label site: 'fra' -> (none); "
                 + "label team: 'payments' -> 'search'",
-            "192.0.2.1; label role: 'db' -> (none); label team: 'search' -> (none); label tier: '1' -> (none)",
-            "added (source cmdb); label group: (none) -> 'web'; label site: (none) -> 'fra'",
+            "192.0.2.1; environment: prod -> (none); label role: 'db' -> (none); label team: 'search' -> (none); label tier: '1' -> (none)",
+            "added (source cmdb); environment: (none) -> dev; label group: (none) -> 'web'; label site: (none) -> 'fra'",
             "labels (source cmdb); label site: 'fra' -> 'ams'",
         ]);
     }
@@ -127,6 +127,7 @@ public class HostEndpointsTests(ApiFixture fixture)
         (await tenant.Admin.PutAsync($"{BasePath}/gate", CreateHostBody())).Status.ShouldBe(200);
         (await tenant.Admin.PutAsync($"{BasePath}/web-1", CreateHostBody(jumpHost: "gate"))).Status.ShouldBe(201);
         (await tenant.Admin.PutAsync($"{BasePath}/gate", CreateHostBody(environment: "prod"))).ShouldBeProblem(422, "jump_host_invalid");
+        (await tenant.Admin.GetAsync($"{BasePath}/gate/removal"))["dependents"][0].GetProperty("name").GetString().ShouldBe("web-1");
         (await tenant.Admin.DeleteAsync($"{BasePath}/gate")).ShouldBeProblem(409, "host_in_use");
         (await tenant.Admin.PutAsync($"{BasePath}/web-1", CreateHostBody(version: 0))).ShouldBeProblem(412, "version_conflict");
         (await tenant.Admin.DeleteAsync($"{BasePath}/web-1")).Status.ShouldBe(200);

@@ -233,6 +233,24 @@ public sealed partial class NotificationDeliveryTests
         saved["outlook"].GetProperty("next_command").ValueKind.ShouldBe(JsonValueKind.Null);
     }
 
+    [Fact]
+    public async Task Channel_EditThatKeepsSecrets_SendsThemOnlyToTheSameDestination()
+    {
+        var tenant = CreateTenant();
+        var path = ChannelsPath + "/ops";
+        await AddChannelAsync(tenant, "ops", new() { ["token"] = "kept-token" });
+
+        var moved = await tenant.Admin.PutAsync(path, new { keep_secrets = true, url = $"{fixture.Receiver.Address}/{tenant.Name}/other" });
+        var edited = await tenant.Admin.PutAsync(path, new { keep_secrets = true, settings = new { method = "PUT" } });
+
+        moved.ShouldBeProblem(400, "validation_failed")["errors"].GetProperty("token").ToString().ShouldContain("entered again");
+        edited.Status.ShouldBe(200, edited.Text);
+        (await tenant.Admin.GetAsync(path))["saved"].GetRawText().ShouldBe("""{"settings":{"method":"PUT"},"secrets":["token","url"]}""");
+        await tenant.Admin.PostAsync(path + "/test", new { });
+        await WaitForNotificationAsync(tenant, "delivered", "ops");
+        GetReceived(tenant, "ops").ShouldHaveSingleItem().Headers["Authorization"].ShouldBe("Bearer kept-token");
+    }
+
     private static string[] List(params string[] items) => items;
 
     private static async Task FailSessionAsync(TestTenant tenant, Func<Task<long>> start)

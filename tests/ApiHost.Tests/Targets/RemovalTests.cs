@@ -1,8 +1,9 @@
+using Cavra.Actors.ApiHost.Tests.Accounts;
 using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Targets;
 
-/// <summary>Tests what removing a target or credential reports, and which runs it cancels.</summary>
+/// <summary>Tests what a removal reports, and which runs it cancels.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class RemovalTests(ApiFixture fixture)
 {
@@ -88,6 +89,30 @@ public sealed class RemovalTests(ApiFixture fixture)
         (await tenant.Admin.DeleteAsync("/api/v1/credentials/key")).Status.ShouldBe(200);
 
         (await GetStateAsync(tenant, run)).ShouldBe("cancelled");
+    }
+
+    [Fact]
+    public async Task RunbookChannelAndAccount_NameTheirDependents()
+    {
+        var tenant = fixture.CreateTenant();
+        await tenant.SaveRunbookAsync("rb-inner", Gated);
+        await tenant.SaveRunbookAsync("rb-outer", "  - use: rb-inner\n");
+        await tenant.IntroduceApproversAsync();
+        await PutAsync(tenant, "schedules/nightly", new { runbook_id = "rb-inner", cron = "0 3 1 1 *", environment_profile = "dev-flex" });
+        var run = await (await tenant.CreateAccountClientAsync("ci")).StartSessionAsync("rb-inner");
+        var events = "session.failed".Split();
+
+        // No run fails while these channels exist, so nothing is sent.
+        await PutAsync(tenant, "notification-channels/all", new { url = "https://all.invalid/", events });
+        await PutAsync(tenant, "notification-channels/outer", new { url = "https://outer.invalid/", events, runbooks = "rb-outer".Split() });
+
+        (await PreviewAsync(tenant, "runbooks/rb-inner/removal")).ShouldBe(["schedule nightly False", "runbook rb-outer False"]);
+        (await PreviewAsync(tenant, "accounts/ci/removal")).ShouldBe([$"run {run["session_id"]} True"]);
+        (await PreviewAsync(tenant, "notification-channels/all/removal")).ShouldBe(["schedule nightly False", "runbook rb-inner False"]);
+        (await PreviewAsync(tenant, "notification-channels/outer/removal")).ShouldBeEmpty();
+        await tenant.Admin.DeleteAsync("/api/v1/notification-channels/outer");
+        (await PreviewAsync(tenant, "notification-channels/all/removal")).ShouldContain("event session.failed False");
+        await tenant.Admin.DeleteAsync("/api/v1/notification-channels/all");
     }
 
     private static Task<string> SaveOnHostsAsync(TestTenant tenant, string id, string hosts, string header = "") =>

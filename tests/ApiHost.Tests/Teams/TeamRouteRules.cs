@@ -11,6 +11,7 @@ internal static class TeamRouteRules
         workers workers/{id} workers/{id}/drain workers/{id}/drain/keep workers/{id}/undrain workers/{id}/unregister worker-history
         evidence evidence/archive evidence/controls break-glass break-glass/{id} notifications notifications/{id}/resend policy/trials
         grants grants/{id} grants/{id}/revoke executions/undo executions/undo/preview tickets/runs tickets/timeline tickets/evidence
+        accounts/{id}/removal sources/{id}/removal notification-channels/{id}/removal
         """;
 
     // The planner checks the request, or the route calls other routes.
@@ -29,7 +30,7 @@ internal static class TeamRouteRules
     private const string Shared = """
         access access/{id}/remove access-explanation me people on-call keys cluster diagnostics demo/history admin/rekey slack-link
         accounts accounts/{id} accounts/{id}/enable accounts/{id}/disable accounts/{id}/tokens accounts/{id}/tokens/{token}
-        accounts/{id}/tokens/{token}/rotate accounts/agents accounts/agents/stop accounts/agents/resume
+        accounts/{id}/tokens/{token}/rotate accounts/agents accounts/agents/stop accounts/agents/resume accounts/{id}/owner audit/token
         credentials credentials/{id} host-ca host-ca/rotate host-ca/retire input-files folder-archives/{id} runbooks/validate uploads/{id}
         notification-channels notification-channels/{id} notification-channels/{id}/test notification-connectors notification-connectors/{id}/test
         policy policy/check policy/preset policy/proposals policy/proposals/{id} policy/proposals/{id}/accept policy/proposals/{id}/decline

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Cli.Tests.Connection;
 public sealed class ServerVersionTests
 {
     private static readonly string[] Read = ["host", "list"];
-    private static readonly string[] Change = ["source", "delete", "docs"];
+    private static readonly string[] Change = ["hook", "delete", "docs"];
 
     [Theory]
     [InlineData(false, null, "1.3.0 or earlier")]
@@ -138,5 +138,5 @@ public sealed class ServerVersionTests
 
     private static async Task<StandInApi> StartAsync() => (await StandInApi.StartAsync())
         .AddResponse("GET /api/v1/hosts", """{"items":[]}""")
-        .AddResponse("DELETE /api/v1/sources/docs", "{}");
+        .AddResponse("DELETE /api/v1/hooks/docs", "{}");
 }

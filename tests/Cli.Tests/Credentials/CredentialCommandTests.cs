@@ -91,6 +91,7 @@ public sealed class CredentialCommandTests
             .AddResponse("GET /api/v1/credentials?limit=200", $$"""{"items":[{{CredentialJson}}],"next_cursor":null}""")
             .AddResponse("DELETE /api/v1/credentials/cred-a", CredentialJson)
             .AddResponse("DELETE /api/v1/credentials/cred-a?scope=dev", CredentialJson)
+            .AddResponse("GET /api/v1/credentials/cred-a/removal", """{"code":"internal","detail":"No.","status":500}""", 500)
             .AddResponse("GET /api/v1/credentials/cred-a/removal?scope=dev", """
                 {"dependents":[{"kind":"run","name":"7","is_withdrawn":true},{"kind":"host","name":"web-1","is_withdrawn":false}],"hidden_count":2}
                 """);
@@ -103,7 +104,7 @@ public sealed class CredentialCommandTests
         cli.Out.ShouldContain("cred-a removed from all environments");
         (await cli.RunAsync("credential", "remove", "cred-a", "--scope", "dev")).ShouldBe(0, cli.Error);
         cli.Out.ShouldContain("cred-a removed: scope dev");
-        foreach (var line in new[] { "could not check", "cancelled run 7", "used by host web-1", "2 more" }) cli.Error.ShouldContain(line);
+        foreach (var line in new[] { "could not check", "cancels run 7", "used by host web-1", "2 more" }) cli.Error.ShouldContain(line);
     }
 
     [Fact]

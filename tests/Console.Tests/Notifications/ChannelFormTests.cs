@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Cavra.Actors.ConsoleTests.Browser;
 using Cavra.Actors.ConsoleTests.Pages;
 using Microsoft.Playwright;
@@ -30,14 +31,23 @@ public sealed class ChannelFormTests(ConsoleFixture fixture)
         await row.GetByText("in prod").WaitForAsync();
         await row.GetByRole(AriaRole.Button, new() { Name = "Edit" }).ClickAsync();
         await dialog.GetByLabel("Environments").SelectOptionAsync("staging");
+        await dialog.GetByLabel("Details").SelectOptionAsync("true");
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Save" }).ClickAsync();
         await row.GetByText("in staging").WaitForAsync();
+        await row.GetByRole(AriaRole.Button, new() { Name = "Edit" }).ClickAsync();
+        await Assertions.Expect(dialog.GetByLabel("Details")).ToHaveValueAsync("true");
+        await dialog.GetByLabel("Webhook URL").FillAsync(fixture.Receiver.Address + "/slack-moved");
+        (await PageQualityChecker.FindAccessibilityViolationsAsync(page, "'dialog'", "channel")).ShouldBeEmpty();
+        await dialog.GetByRole(AriaRole.Button, new() { Name = "Save" }).ClickAsync();
+        await dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
         await row.GetByRole(AriaRole.Button, new() { Name = "Send test" }).ClickAsync();
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Send test" }).ClickAsync();
         await row.GetByText("Last delivered").WaitForAsync();
+        fixture.Receiver.Requests.ShouldContain(request => request.Path == "/slack-moved");
         await PageQualityChecker.SaveScreenshotAsync(page, "console-channels");
         (await page.ContentAsync()).ShouldNotContain("/slack");
         await row.GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
+        await dialog.GetByText(new Regex("The only channel for|Nothing depends on it")).WaitForAsync();
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
         await row.WaitForAsync(new() { State = WaitForSelectorState.Detached });
     }

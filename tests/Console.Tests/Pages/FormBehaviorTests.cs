@@ -148,6 +148,55 @@ public sealed class FormBehaviorTests(ConsoleFixture fixture)
         await admin.Page.GetByRole(AriaRole.Region, new() { Name = "Details" }).GetByText("new.invalid:9000", new() { Exact = true }).WaitForAsync();
     }
 
+    [Fact]
+    public async Task Database_GroupsAreCleared_GetsTheDefault()
+    {
+        var token = fixture.CreateTenantToken("clear-groups", "ada", "admin");
+        using var api = CreateClient(token);
+        using var password = new ByteArrayContent("a password"u8.ToArray()) { Headers = { ContentType = new("application/octet-stream") } };
+        using var stored = await api.PutAsync(new Uri("/api/v1/credentials/db-read?scope=dev", UriKind.Relative), password);
+        var database = new { environment = "dev", url = "postgresql://db.invalid/shop", read_credential = "db-read", groups = "dba".Split() };
+        using var added = await api.PutAsJsonAsync("/api/v1/databases/shop", database);
+        added.EnsureSuccessStatusCode();
+        await using var admin = await fixture.SignInWithTokenAsync(token);
+        await admin.Page.GotoAsync("/databases/shop");
+
+        await ClickAsync(admin, "Edit");
+        await admin.Page.GetByLabel("Who can query it").FillAsync("");
+        await SaveAsync(admin);
+
+        (await api.GetFromJsonAsync<JsonNode>("/api/v1/databases/shop"))!["groups"]!.ToJsonString().ShouldBe("""["admin","operator"]""");
+    }
+
+    [Fact]
+    public async Task Schedule_SwitchedToARunbookWithoutInputs_DropsTheOldInput()
+    {
+        var token = fixture.CreateTenantToken("drop-inputs", "ada", "admin", "operator");
+        using var api = CreateClient(token);
+        const string Common = "title: List\nenvironments: [dev]\n";
+        await ConsoleTestRunbooks.SaveRunbookAsync(api, "rb-path", Common + "inputs: [{name: path}]\nsteps: [{command: [ls, '{{inputs.path}}']}]");
+        await ConsoleTestRunbooks.SaveRunbookAsync(api, "rb-plain", Common + "steps: [{command: [ls]}]");
+        using var added = await api.PutAsJsonAsync(
+            "/api/v1/schedules/list", new { runbook_id = "rb-path", cron = "0 3 1 1 *", inputs = new { path = "/tmp" } });
+        added.EnsureSuccessStatusCode();
+        await using var person = await fixture.SignInWithTokenAsync(token);
+        await person.Page.GotoAsync("/schedules?name=list");
+
+        await ClickAsync(person, "Edit");
+        await ClickAsync(person, "Change");
+        await person.Page.Locator("[data-runbook=rb-plain]").ClickAsync();
+        await SaveAsync(person);
+
+        var saved = (await api.GetFromJsonAsync<JsonNode>("/api/v1/schedules/list"))!;
+        $"{saved["runbook_id"]} {saved["inputs"]!.ToJsonString()}".ShouldBe("rb-plain {}");
+    }
+
+    private static async Task SaveAsync(BrowserUser person)
+    {
+        await ClickAsync(person, "Save");
+        await person.Page.GetByRole(AriaRole.Dialog).WaitForAsync(new() { State = WaitForSelectorState.Detached });
+    }
+
     private static Task ClickAsync(BrowserUser person, string button) =>
         person.Page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();
 

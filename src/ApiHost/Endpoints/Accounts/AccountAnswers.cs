@@ -15,6 +15,11 @@ internal sealed record NewTokenAnswer(string Secret, string Id, DateTimeOffset E
     public override string ToString() => Id;
 }
 
+/// <summary>The person who cannot approve a service account's runs.</summary>
+/// <param name="Name">The owner's name.</param>
+/// <param name="Warning">Why the name may not identify the intended person, or null if it is a known person's.</param>
+internal sealed record AccountOwner(string Name, string? Warning);
+
 /// <summary>Whether all AI agents are stopped, and why.</summary>
 internal sealed record AgentStopAnswer(bool Stopped, string? Reason, string? By, DateTimeOffset? At)
 {

@@ -10,7 +10,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
 /// <summary>
-/// Admin endpoints that create, rotate and revoke service account tokens. A token's value appears only in the response that creates it.
+/// Endpoints that create, rotate and revoke service account tokens. A token's value appears only in the response that creates it.
 /// </summary>
 internal sealed class AccountTokenEndpoints(ServiceAccountEditor editor, WallClock clock)
 {
@@ -46,6 +46,37 @@ internal sealed class AccountTokenEndpoints(ServiceAccountEditor editor, WallClo
         );
         group.MapDelete("/{token}", RevokeTokenAsync,
             new RouteDoc("Revoke a token. Runs that were started with it are not affected") { ResponseType = typeof(ServiceAccount) });
+        MapAuditorsToken(routes.MapGroup("/api/v1/audit/token").RequireAuthorization(AccessPolicies.HumanAuditor));
+    }
+
+    private void MapAuditorsToken(RouteGroupBuilder group)
+    {
+        group.MapTypedPost("", IssueAuditTokenAsync, new RouteDoc("Create a read-only auditor's token for your scripts, and revoke your earlier one")
+        {
+            Status = 201,
+            Body = new("TokenRequest", body => AccountRequestParser.ReadTokenExpiry(body, clock.Time.GetUtcNow())),
+            BodyExample = "{}",
+            ErrorCodes = [ApiError.AccountsFull, ApiError.AccountDisabled],
+        });
+        group.MapTypedDelete("", RevokeAuditTokenAsync, new RouteDoc("Revoke your auditor's token"));
+    }
+
+    private async Task<ApiResult<NewTokenAnswer>> IssueAuditTokenAsync(HttpContext context)
+    {
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
+        if (body is null) return ApiResult<NewTokenAnswer>.ProblemWritten;
+        var expiresAt = AccountRequestParser.ReadTokenExpiry(body, clock.Time.GetUtcNow());
+        if (!await body.ValidateOrWriteProblemAsync(context)) return ApiResult<NewTokenAnswer>.ProblemWritten;
+        var edit = await editor.IssueAuditTokenAsync(expiresAt, NamedResourceHelper.GetAuthor(context));
+        if (edit.Item is not { } account) return edit.Refusal!;
+        context.Response.Headers.CacheControl = "no-store";
+        return new NewTokenAnswer(edit.Secret!, account.Tokens[0].Id, account.Tokens[0].ExpiresAt, account);
+    }
+
+    private async Task<ApiResult<ServiceAccount>> RevokeAuditTokenAsync(HttpContext context)
+    {
+        var edit = await editor.RevokeAuditTokenAsync(NamedResourceHelper.GetAuthor(context));
+        return new() { Body = edit.Item, Refusal = edit.Refusal };
     }
 
     private async Task CreateTokenAsync(HttpContext context)

@@ -13,8 +13,6 @@ using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Registries;
-using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
@@ -30,7 +28,7 @@ internal sealed class ServiceAccountEndpoints(
     AccessRevoker revoker,
     AccountTokenEndpoints tokenEndpoints,
     PolicyDataProvider policy,
-    IRegistryDirectory<BuiltInUser> users,
+    AccountOwnerChecker owners,
     ApiSettings settings,
     WallClock clock
 )
@@ -59,6 +57,7 @@ internal sealed class ServiceAccountEndpoints(
         });
         group.MapGet("/{id}", GetAccountAsync,
             new RouteDoc("Get a service account and its tokens. Token values are never returned") { ResponseType = typeof(ServiceAccount) });
+        group.MapTypedGet("/{id}/owner", CheckOwnerAsync, new RouteDoc("Check whether a service account's owner is a known person"));
         group
             .MapPut(
                 "/{id}",
@@ -151,22 +150,24 @@ internal sealed class ServiceAccountEndpoints(
         if (body is null) return;
         var (account, isReadOnly, version) = AccountRequestParser.ReadAccount(
             NamedResourceHelper.GetResourceName(context), body, AuthenticatedCaller.FromContext(context).Actor, clock.Time.GetUtcNow());
-        if (await IsUnknownOwnerAsync(context, account.Owner))
-            body.Fail("owner", "is not a user. Check the spelling, or invite the person first");
+        if (await FindOwnerErrorAsync(context, account.Owner) is { } error) body.Fail("owner", error);
         if (await body.ValidateOrWriteProblemAsync(context))
             await NamedResourceHelper.WriteEditResultAsync(
                 context, await editor.PutAccountAsync(account, NamedResourceHelper.GetAuthor(context, version), isReadOnly));
     }
 
-    /// <summary>
-    /// A misspelled owner would let the real one approve the account's runs. With an identity provider, any name can belong to a person
-    /// who has not signed in yet.
-    /// </summary>
-    private async Task<bool> IsUnknownOwnerAsync(HttpContext context, string owner)
+    private async Task<string?> FindOwnerErrorAsync(HttpContext context, string owner)
     {
         var caller = AuthenticatedCaller.FromContext(context).Actor;
-        return settings.HasOnlyBuiltInAccounts && owner != caller.Person && users.Find(caller.Tenant, owner) is null
-            && (await FindAccountAsync(context))?.Owner != owner;
+        if (settings.IsDevelopment || owner == caller.Person || (await FindAccountAsync(context))?.Owner == owner) return null;
+        return await owners.FindErrorAsync(caller.Tenant, owner, hasProvider: !settings.HasOnlyBuiltInAccounts);
+    }
+
+    private async Task<ApiResult<AccountOwner>> CheckOwnerAsync(HttpContext context)
+    {
+        if (await FindAccountAsync(context) is not { } account) return NamedResourceHelper.CreateNotFound("account");
+        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
+        return new AccountOwner(account.Owner, settings.IsDevelopment ? null : await owners.FindWarningAsync(tenant, account.Owner));
     }
 
     private async Task DeleteAccountAsync(HttpContext context) =>

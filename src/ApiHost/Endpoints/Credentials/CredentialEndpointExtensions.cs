@@ -14,5 +14,6 @@ internal static class CredentialEndpointExtensions
         routes.GetOrCreateEndpoints<CredentialEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<CredentialUsageEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<RekeyEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<RemovalEndpoints>().Map(routes);
     }
 }

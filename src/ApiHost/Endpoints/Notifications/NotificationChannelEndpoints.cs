@@ -30,7 +30,7 @@ internal sealed class NotificationChannelEndpoints(
             Body = new("NotificationChannelRequest", static body =>
             {
                 ChannelRequestReader.Read("", body);
-                ReadKeepSettings(body);
+                ReadKeepSecrets(body);
             }),
             BodyExample = """{"type":"slack","url":"https://hooks.slack.example/services/T0/B0/example","environments":["prod"]}""",
             ErrorCodes =
@@ -68,10 +68,14 @@ internal sealed class NotificationChannelEndpoints(
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new Page<NotificationConnectorView>([.. views], null));
     }
 
-    private async Task GetChannelAsync(HttpContext context) => await NamedResourceHelper.WriteItemOrNotFoundAsync(
-        context,
-        await FindChannelAsync(context) is { } channel ? NotificationConnectorView.Create(channel, await CountDeliveriesAsync(context)) : null,
-        "channel");
+    private async Task GetChannelAsync(HttpContext context)
+    {
+        var channel = await FindChannelAsync(context);
+        var view = channel is not null ? NotificationConnectorView.Create(channel, await CountDeliveriesAsync(context)) : null;
+        if (view is { Configured: false })
+            view = view with { Saved = await editor.FindSettingsAsync(GetTenant(context), view.Name, context.RequestAborted) };
+        await NamedResourceHelper.WriteItemOrNotFoundAsync(context, view, "channel");
+    }
 
     private async Task PutChannelAsync(HttpContext context)
     {
@@ -79,20 +83,20 @@ internal sealed class NotificationChannelEndpoints(
         if (body is null) return;
         var name = NamedResourceHelper.GetResourceName(context);
         var (channel, settings, version) = ChannelRequestReader.Read(name, body, directory.GetItems(GetTenant(context)).GetValueOrDefault(name));
-        var keepsSettings = ReadKeepSettings(body);
-        if (keepsSettings && (settings.Count > 0 || channel.Type.Length > 0))
-            body.Fail("keep_settings", "cannot be combined with a type, secrets or settings");
+        var keepsSecrets = ReadKeepSecrets(body);
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
         var warnings = await FindUnmatchedFiltersAsync(GetTenant(context), channel.Filter);
         var counts = await CountDeliveriesAsync(context);
         var author = NamedResourceHelper.GetAuthor(context, version);
-        var result = keepsSettings ? await editor.PutFiltersAsync(channel, author) : await editor.PutChannelAsync(channel, settings, author);
+        var result = keepsSecrets
+            ? await editor.PutKeepingSecretsAsync(channel, settings, author)
+            : await editor.PutChannelAsync(channel, settings, author);
         await NamedResourceHelper.WriteEditResultAsync(
             context, result, saved => NotificationConnectorView.Create(directory.Describe(saved), counts) with { Warnings = warnings });
     }
 
-    private static bool ReadKeepSettings(JsonBody body) =>
-        body.Flag("keep_settings", "Whether to keep the type, secrets and settings of an existing channel (default: false)") ?? false;
+    private static bool ReadKeepSecrets(JsonBody body) =>
+        body.Flag("keep_secrets", "Whether to keep the saved secrets and headers that the request omits (default: false)") ?? false;
 
     private async Task DeleteChannelAsync(HttpContext context)
     {

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -63,6 +64,10 @@ internal sealed record NotificationConnectorView : IVersioned
 
     /// <summary>In the response to a save, the filter values that match no runbook. Otherwise empty.</summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
+
+    /// <summary>The settings that an edit starts from. Only the response for one added channel has them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ChannelSettings? Saved { get; init; }
 
     public static NotificationConnectorView Create(ConnectorDescription channel, IReadOnlyList<DeliveryCounts> counts)
     {

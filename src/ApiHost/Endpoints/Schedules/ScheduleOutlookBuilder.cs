@@ -24,22 +24,12 @@ internal sealed class ScheduleOutlookBuilder(IGrainFactory grains, INotification
             ?? (schedule.EnvironmentProfile is { } profile ? EnvironmentProfileCatalog.GetRules(profile).Environment : null);
         var runbookId = reply.Plan?.RunbookId ?? schedule.RunbookId;
         var subject = new NotificationSubject(environment, runbookId) { SourceRunbooks = SourceRunbook.ListIds(reply.Plan?.Steps ?? []) };
-        var parts = await Task.WhenAll(
-            subject.SplitByRunbook().Select(async part => (Subject: part, Runbook: await grains.FindRunbookSummaryAsync(tenant, part.RunbookId!))));
         await channels.RefreshAsync(CancellationToken.None);
         var all = channels.DescribeAll(tenant);
-
-        // A reply goes to the run's ticket, which for a schedule rarely exists in the ticket system.
-        ImmutableArray<string> FindRecipients(string eventType) =>
-        [
-            .. all.Where(c => c is { Enabled: true, PostsReplies: false })
-                .Where(c => parts.Any(part => c.Subscription.WouldReceive(eventType, part.Subject, part.Runbook)))
-                .Select(c => c.Name),
-        ];
-
+        var recipients = await ChannelRecipientFinder.CreateAsync(grains, tenant, all, subject);
         ImmutableArray<string> approvals = [.. reply.Plan?.Gates.Where(gate => !gate.Automatic).Select(gate => gate.Quorum) ?? []];
-        var approvalChannels = FindRecipients(NotificationEventTypes.ApprovalRequested);
-        var failureChannels = FindRecipients(NotificationEventTypes.SessionFailed);
+        var approvalChannels = recipients.Find(NotificationEventTypes.ApprovalRequested);
+        var failureChannels = recipients.Find(NotificationEventTypes.SessionFailed);
         var needsChannel = failureChannels.IsEmpty || (!approvals.IsEmpty && approvalChannels.IsEmpty);
         return new()
         {

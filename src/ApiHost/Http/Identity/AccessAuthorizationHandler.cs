@@ -24,6 +24,7 @@ internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts,
         if (context.User.FindCaller() is not { Actor: var actor } caller)
             return;
         var denial = CheckEmergencyScope(context, actor)
+            ?? CheckAuditAccountScope(context, actor)
             ?? CheckCallerKind(context.Requirements, caller)
             ?? await CheckRolesAsync(context.Requirements, actor);
         if (denial is not null)
@@ -44,6 +45,12 @@ internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts,
         // Streams check their caller without a request.
         if (context.Resource is null && context.Requirements.SequenceEqual(AccessPolicies.Read.Requirements)) return null;
         return new(this, ApiError.EmergencyLoginLimited, "An emergency login can only read, and start, control and approve runs.");
+    }
+
+    private AccessDeniedReason? CheckAuditAccountScope(AuthorizationHandlerContext context, Actor actor)
+    {
+        var isWrite = context.Resource is HttpContext request && !HttpMethods.IsGet(request.Request.Method);
+        return isWrite && AuditAccountRules.IsAuditAccount(actor) ? new(this, ApiError.AccountScope, "An auditor's token is read-only.") : null;
     }
 
     private AccessDeniedReason? CheckCallerKind(IEnumerable<IAuthorizationRequirement> requirements, AuthenticatedCaller caller)

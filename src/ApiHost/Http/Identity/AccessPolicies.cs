@@ -45,6 +45,9 @@ internal static class AccessPolicies
     /// <summary>Requires the auditor role.</summary>
     public static AuthorizationPolicy Auditor { get; } = RequireRoles(Roles.Auditor);
 
+    /// <summary>Requires a human auditor, for their own token.</summary>
+    public static AuthorizationPolicy HumanAuditor { get; } = RequireHumanWithRoles(Roles.Auditor);
+
     /// <summary>Allows the roles that can list credentials.</summary>
     public static AuthorizationPolicy ListCredentials { get; } = RequireRoles(Roles.Operator, Roles.Admin, Roles.Auditor);
 

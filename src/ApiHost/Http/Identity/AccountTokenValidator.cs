@@ -1,15 +1,18 @@
 using Cavra.Actors.Accounts;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>Authenticates service account tokens. The token is looked up on every request, because it can be revoked at any time.</summary>
-internal sealed class AccountTokenValidator(IAccountDirectory directory, RequestRateLimiterCache budgets, IRestoreHold restore, WallClock clock)
+internal sealed class AccountTokenValidator(
+    IAccountDirectory directory, RequestRateLimiterCache budgets, IRestoreHold restore, IUserRoleReader roles, WallClock clock)
 {
     /// <summary>Returns true if the token has the service account token prefix. The token is not validated.</summary>
     public static bool IsServiceAccountToken(string token) => token.StartsWith(AccountTokenFormat.Prefix, StringComparison.Ordinal);
@@ -26,6 +29,8 @@ internal sealed class AccountTokenValidator(IAccountDirectory directory, Request
             return (null, fault);
         if (await restore.CheckAsync(cancellationToken) is { } held)
             return (null, new("account", held.Detail) { Code = ApiError.RestoreUnconfirmed, Account = holder.Actor });
+        if (await HasOwnerLostAuditorRoleAsync(holder.Account))
+            return (null, new("account", $"{holder.Account.Owner} is no longer an auditor.") { Code = ApiError.Unauthorized, Account = holder.Actor });
         directory.RecordTokenUse(holder);
         var expires = holder.Account.ExpiresAt is { } accountExpiry && accountExpiry < holder.Token.ExpiresAt
             ? accountExpiry
@@ -48,6 +53,9 @@ internal sealed class AccountTokenValidator(IAccountDirectory directory, Request
         ServiceAccountRules.CheckAiAgentsAllowed(directory.GetAiAgentStop(actor.Tenant)) is { } refusal
             ? new("account", refusal.Detail) { Code = ApiError.FromWire(refusal.Code), Account = actor }
             : null;
+
+    private async Task<bool> HasOwnerLostAuditorRoleAsync(ServiceAccount account) =>
+        AuditAccountRules.IsAuditAccount(account) && !(await roles.GetRolesAsync(account.Tenant, account.Owner)).Contains(Roles.Auditor);
 
     private TokenValidationError? CheckTokenAndAccountStatus(TokenHolder holder)
     {

@@ -12,10 +12,11 @@ import { PersonName } from '../people/names'
 import { showRevocation } from '../people/revocation'
 import { confirm } from '../shell/confirm'
 import { ThingPage } from '../shell/ThingPage'
+import { Dependents } from '../targets/Dependents'
 import { UserText } from '../workspace/UserText'
 import { AccountForm } from './AccountForm'
 import { Kind, State } from './AccountsPage'
-import { roleOf, startsOf } from './fields'
+import { isAuditAccount, roleOf, startsOf } from './fields'
 import { Tokens } from './Tokens'
 
 const permissions = { operator: 'Start and manage runs (cannot approve)', reader: 'Run only commands that read', viewer: 'View only' }
@@ -49,6 +50,7 @@ export function AccountView({ name }: { name: string }) {
               This account is disabled, and its tokens are rejected: <UserText>{account.disabled_reason ?? ''}</UserText>
             </Note>
           )}
+          <OwnerWarning account={account} />
           <section className="panel" aria-label="Limits">
             <div className="inside">
               <Facts account={account} />
@@ -59,6 +61,19 @@ export function AccountView({ name }: { name: string }) {
         </>
       )}
     </ThingPage>
+  )
+}
+
+function OwnerWarning({ account: { name, owner } }: { account: ServiceAccount }) {
+  const { data } = useQuery({
+    queryKey: ['account-owner', name, owner],
+    queryFn: ({ signal }) => get('/api/v1/accounts/{id}/owner', { params: { path: { id: name } }, signal }),
+  })
+  if (!data?.warning) return null
+  return (
+    <Note tone="wait" icon="waiting">
+      <UserText>{data.warning}</UserText>
+    </Note>
   )
 }
 
@@ -82,18 +97,25 @@ function Actions({ account, onChange }: { account: ServiceAccount; onChange: (ac
   }
   const disable = () => confirm({ title: `Disable ${account.name}?`, effect: 'Requests from this account are rejected until you enable it again. The error message includes the reason you enter. Its runs that have not begun to make changes are withdrawn.', verb: 'Disable', danger: true, run: block })
   const enable = () => confirm({ title: `Enable ${account.name}?`, effect: 'The account’s tokens will work again.', verb: 'Enable', needsReason: false, run: async () => onChange(await post('/api/v1/accounts/{id}/enable', { params })) })
+  const removalEffect = (
+    <Dependents collection="accounts" id={account.name}>
+      The account’s tokens stop working immediately. Its runs that have not begun to make changes are withdrawn. Its audit log entries are kept.
+    </Dependents>
+  )
   return (
     <div className="row wrap">
-      <button type="button" className="button" onClick={() => setChanging(true)}>
-        Edit
-      </button>
+      {!isAuditAccount(account) && (
+        <button type="button" className="button" onClick={() => setChanging(true)}>
+          Edit
+        </button>
+      )}
       <button type="button" className="button" onClick={account.enabled ? disable : enable}>
         {account.enabled ? 'Disable' : 'Enable'}
       </button>
       <button
         type="button"
         className="button danger"
-        onClick={() => confirm({ title: `Remove ${account.name}?`, effect: 'The account’s tokens stop working immediately. Its runs that have not begun to make changes are withdrawn. Its audit log entries are kept.', verb: 'Remove', danger: true, needsReason: false, run: drop })}
+        onClick={() => confirm({ title: `Remove ${account.name}?`, effect: removalEffect, verb: 'Remove', danger: true, needsReason: false, run: drop })}
       >
         Remove
       </button>
@@ -133,7 +155,7 @@ function Facts({ account }: { account: ServiceAccount }) {
         )}
       </dd>
       <dt>Permissions</dt>
-      <dd>{permissions[roleOf(account)]}</dd>
+      <dd>{isAuditAccount(account) ? 'Read everything that an auditor can' : permissions[roleOf(account)]}</dd>
       <dt>Runbooks</dt>
       <dd className={account.runbooks.length > 0 ? 'mono' : ''}>{account.runbooks.join(', ') || 'all'}</dd>
       <dt>Environments</dt>

@@ -9,7 +9,7 @@ import { Chip, Note } from '../design/Mark'
 import { Ago, useNow } from '../design/Time'
 import { PersonName } from '../people/names'
 import { confirm } from '../shell/confirm'
-import { isLive } from './fields'
+import { isAuditAccount, isLive } from './fields'
 
 /** An account's tokens. A new one is shown once, until the dialog is closed. */
 export function Tokens({ account, onChange }: { account: ServiceAccount; onChange: (account: ServiceAccount) => void }) {
@@ -38,7 +38,7 @@ export function Tokens({ account, onChange }: { account: ServiceAccount; onChang
     <section className="panel" aria-label="Tokens">
       <header>
         <h2 className="grow">Tokens</h2>
-        {me.can('admin') && (
+        {me.can('admin') && !isAuditAccount(account) && (
           <button type="button" className="button small" disabled={live >= 2} title={live >= 2 ? 'An account can have at most two active tokens. Revoke one first.' : undefined} onClick={create}>
             <Icon name="plus" size={14} /> Create token
           </button>
@@ -55,9 +55,11 @@ export function Tokens({ account, onChange }: { account: ServiceAccount; onChang
             </span>
             {me.can('admin') && isLive(t, now) && (
               <span className="row">
-                <button type="button" className="button small" aria-label={`Rotate ${t.id}`} disabled={live >= 2} onClick={() => rotate(t)}>
-                  Rotate
-                </button>
+                {!isAuditAccount(account) && (
+                  <button type="button" className="button small" aria-label={`Rotate ${t.id}`} disabled={live >= 2} onClick={() => rotate(t)}>
+                    Rotate
+                  </button>
+                )}
                 <button type="button" className="button danger small" aria-label={`Revoke ${t.id}`} onClick={() => revoke(t)}>
                   Revoke
                 </button>

@@ -25,6 +25,9 @@ export function roleOf(account?: ServiceAccount): 'operator' | 'reader' | 'viewe
   return account?.read_only ? 'reader' : 'operator'
 }
 
+/** Only its owner gets a token for such an account, with `cavra evidence token`. */
+export const isAuditAccount = (account: ServiceAccount): boolean => account.roles.includes('auditor')
+
 export const fieldsOf = (account?: ServiceAccount): AccountFields => ({
   name: account?.name ?? '',
   kind: account?.kind ?? 'account',

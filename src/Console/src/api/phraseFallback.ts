@@ -44,8 +44,6 @@ export function readChangeHeading(line: string): { action: string; name: string 
 /** Reads the line that lists the hosts with the same preview, such as `web-1, web-2 and 3 more:`. */
 export const readFirstHost = (line: string): string | undefined => /^([\w.-]+)(?:, [\w.-]+)*(?: and \d+ more)?:$/.exec(line)?.[1]
 
-export const isRunbookReference = (usedBy: string): boolean => usedBy.startsWith('runbook ')
-
 /** Splits the name of a step in a rolling update, `NAME (HOSTS)`. Both parts are empty for other names. */
 export function splitBatchName(name: string): { baseName: string; firstHost: string } {
   const [, baseName = '', firstHost = ''] = /^(.*) \(([^\s,()]+)[^()]*\)$/.exec(name) ?? []

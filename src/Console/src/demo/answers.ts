@@ -230,6 +230,7 @@ function read(parts: string[], query: Query): Answer {
   if (kind === 'hosts') return rest[0] === 'history' ? page([], query) : one(hosts.find((h) => h.name === id))
   if (kind === 'schedules') return rest[0] === 'runs' ? { json: { items: [] } } : one(schedules.find((s) => s.name === id))
   if (kind === 'hooks') return rest[0] === 'deliveries' || rest[0] === 'waiting' ? page([], query) : one(hooks.find((h) => h.name === id))
+  if (kind === 'accounts' && rest[0] === 'owner') return { json: { name: accounts.find((a) => a.name === id)?.owner, warning: null } }
   if (kind === 'accounts') return id === 'agents' ? { json: { stopped: false, reason: null, by: null, at: null } } : one(accounts.find((a) => a.name === id))
   return kind === 'audit' && id === 'csv' ? table(query) : missing
 }

@@ -1,4 +1,4 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { get, post, remove } from '../api/request'
@@ -10,6 +10,7 @@ import { count } from '../design/text'
 import { Ago } from '../design/Time'
 import { NoticeChoices } from '../following/NotifyMe'
 import { confirm } from '../shell/confirm'
+import { Dependents } from '../targets/Dependents'
 import { ChannelForm } from './ChannelForm'
 import { Deliveries } from './Deliveries'
 import { SlackLink } from './SlackLink'
@@ -54,9 +55,13 @@ function Channels() {
     // Delivery results produce no change notification.
     refetchInterval: ({ state }) => (state.data?.items.some((channel) => channel.pending > 0) ? 2000 : 30_000),
   })
+  const edit = useMutation({
+    mutationFn: (id: string) => get('/api/v1/notification-channels/{id}', { params: { path: { id } } }),
+    onSuccess: (channel) => setForm({ channel }),
+  })
   return (
     <Panel title="Channels" tools={<button type="button" className="button small primary" onClick={() => setForm({})}>Add channel</button>}>
-      <Wrong className="inside">{error?.message}</Wrong>
+      <Wrong className="inside">{(error ?? edit.error)?.message}</Wrong>
       {data?.items.length === 0 && (
         <div className="inside">
           <Note tone="wait" icon="waiting">
@@ -69,7 +74,7 @@ function Channels() {
           <Note tone="wait" icon="waiting">{warnings.join(' ')}</Note>
         </div>
       )}
-      <ul className="item-list">{data?.items.map((channel) => <Channel key={`${channel.name} ${channel.configured}`} channel={channel} onEdit={() => setForm({ channel })} />)}</ul>
+      <ul className="item-list">{data?.items.map((channel) => <Channel key={`${channel.name} ${channel.configured}`} channel={channel} onEdit={() => edit.mutate(channel.name)} />)}</ul>
       {form && (
         <ChannelForm
           channel={form.channel}
@@ -107,7 +112,11 @@ function Channel({ channel, onEdit }: { channel: NotificationConnectorView; onEd
   const confirmRemoval = () =>
     confirm({
       title: `Remove ${name}?`,
-      effect: `The channel and its secrets are deleted.${pending > 0 ? ` ${count(pending, 'undelivered notification')} will be marked as failed.` : ''}`,
+      effect: (
+        <Dependents collection="notification-channels" id={name} relation="The only channel for">
+          The channel and its secrets are deleted.{pending > 0 && ` ${count(pending, 'undelivered notification')} will be marked as failed.`}
+        </Dependents>
+      ),
       verb: 'Remove',
       danger: true,
       needsReason: false,

@@ -66,20 +66,41 @@ export interface ChannelFields {
   owners: string
   teams: string
   events: string
+  /** Whether an edit keeps the saved secrets: `keep` or `discard`. */
+  secrets: string
 }
 
 type RequestBody = BodyOf<'put', '/api/v1/notification-channels/{id}'>
 
 const splitList = (text: string) => text.split(',').map((item) => item.trim()).filter(Boolean)
 
+function readType(channel: NotificationConnectorView | undefined): string {
+  return channel?.saved?.settings['channel'] ? 'slack_app' : (channel?.type ?? 'slack')
+}
+
+/** Returns the saved settings, unless the user has chosen another type. */
+export const findKeptSettings = (fields: ChannelFields, channel: NotificationConnectorView | undefined) =>
+  fields.type === readType(channel) ? channel?.saved : undefined
+
+/** Lists the type's fields, and one for each other saved setting, such as a header that was added with the CLI. */
+export function listTypeFields(fields: ChannelFields, channel: NotificationConnectorView | undefined): TypeField[] {
+  const own = channelTypes[fields.type]?.fields ?? []
+  const saved = findKeptSettings(fields, channel)
+  const others = [...Object.keys(saved?.settings ?? {}), ...(saved?.secrets ?? [])]
+    .filter((name) => name !== 'assurance' && !own.some((field) => field.name === name))
+    .map((name) => ({ name, label: name, isOptional: true, isSecret: !!saved?.secrets.includes(name) }))
+  return [...own, ...others]
+}
+
 export const toChannelFields = (channel: NotificationConnectorView | undefined): ChannelFields => ({
   name: channel?.name ?? '',
-  type: channel?.type ?? 'slack',
+  type: readType(channel),
   environments: channel?.environments.join(',') ?? '',
   runbooks: channel?.runbooks.join(', ') ?? '',
   owners: channel?.owners.join(', ') ?? '',
   teams: channel?.teams.join(', ') ?? '',
   events: channel && !channel.default_events ? channel.events.join(', ') : '',
+  secrets: 'keep',
 })
 
 const toFilters = (fields: ChannelFields) => ({
@@ -90,17 +111,17 @@ const toFilters = (fields: ChannelFields) => ({
   events: splitList(fields.events),
 })
 
-export const toEditBody = (fields: ChannelFields, version: number): RequestBody => ({ ...toFilters(fields), keep_settings: true, version })
-
 /** Builds the request from the selected type's values only, so that a secret typed for another type is not sent. */
-export function toRequestBody(fields: ChannelFields, values: Record<string, string>): RequestBody {
-  const pick = (isSecret: boolean) =>
-    Object.fromEntries(channelTypes[fields.type]!.fields.filter((field) => !!field.isSecret === isSecret).map(({ name }) => [name, values[name] ?? '']))
+export function toRequestBody(fields: ChannelFields, values: Record<string, string>, channel: NotificationConnectorView | undefined): RequestBody {
+  const hasOwnField = ({ name, isSecret }: TypeField) => !!isSecret && !name.startsWith('headers.')
+  const pick = (isOwn: boolean) =>
+    Object.fromEntries(listTypeFields(fields, channel).filter((field) => hasOwnField(field) === isOwn).map(({ name }) => [name, values[name] ?? '']))
   return {
     ...pick(true),
     type: fields.type === 'slack_app' ? 'slack' : fields.type,
-    settings: { ...pick(false), ...(values['assurance'] && { assurance: 'true' }) },
+    settings: { ...pick(false), ...(values['assurance'] && { assurance: values['assurance'] }) },
     ...toFilters(fields),
-    version: 0,
+    keep_secrets: fields.secrets === 'keep' && !!findKeptSettings(fields, channel),
+    version: channel?.version ?? 0,
   }
 }

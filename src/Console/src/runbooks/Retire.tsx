@@ -3,18 +3,16 @@ import { post, remove } from '../api/request'
 import type { Runbook } from '../api/shapes'
 import type { RunbookLifeAnswer } from '../api/wire'
 import { confirm } from '../shell/confirm'
-import { toast } from '../shell/toasts'
-import { usersText } from './uses'
+import { Dependents } from '../targets/Dependents'
 
 /** What an admin does to a runbook as a whole: retires it; restores or removes it when it is retired. */
 export function Retire({ runbook }: { runbook: Pick<Runbook, 'runbook_id' | 'title' | 'retired'> }) {
   const queries = useQueryClient()
   const params = { path: { id: runbook.runbook_id } }
   const act = async (changed: Promise<RunbookLifeAnswer>) => {
-    const answer = await changed
+    await changed
     void queries.invalidateQueries({ queryKey: ['runbooks'] })
     void queries.invalidateQueries({ queryKey: ['runbook', runbook.runbook_id] })
-    if (answer.used_by.length > 0) toast('wait', 'info', usersText(answer.used_by))
   }
   if (runbook.retired)
     return (
@@ -42,7 +40,11 @@ export function Retire({ runbook }: { runbook: Pick<Runbook, 'runbook_id' | 'tit
           onClick={() =>
             confirm({
               title: `Remove ${runbook.runbook_id}?`,
-              effect: 'All versions are deleted. You cannot remove a runbook that has already been run.',
+              effect: (
+                <Dependents collection="runbooks" id={runbook.runbook_id}>
+                  All versions are deleted. You cannot remove a runbook that has already been run.
+                </Dependents>
+              ),
               verb: 'Remove',
               danger: true,
               needsReason: false,
@@ -62,7 +64,12 @@ export function Retire({ runbook }: { runbook: Pick<Runbook, 'runbook_id' | 'tit
       onClick={() =>
         confirm({
           title: `Archive ${runbook.runbook_id}?`,
-          effect: 'The runbook is hidden from lists and can no longer be started. Its runs are kept, and you can restore it later.',
+          effect: (
+            <Dependents collection="runbooks" id={runbook.runbook_id}>
+              The runbook is hidden from lists, and no person, schedule or webhook can start it. Its runs are kept, and so are its steps in
+              runbooks that include it. You can restore it later.
+            </Dependents>
+          ),
           verb: 'Archive',
           run: (reason) => act(post('/api/v1/runbooks/{id}/retire', { params, body: { reason } })),
         })

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { RunbookUse } from '../api/shapes'
-import { newerOf, usersText, withArguments } from './uses'
+import { newerOf, withArguments } from './uses'
 
 const use = (change: Partial<RunbookUse>): RunbookUse => ({ runbook_id: 'rb-a', version: 2, newest_version: 2, through: [], ...change })
 
@@ -8,13 +8,6 @@ it('finds newer versions, and those that another runbook has to take first', () 
   const [newer, between] = [use({ newest_version: 3 }), use({ newest_version: 3, through: ['rb-b'] })]
   expect(newerOf([use({}), newer, use({ newest_version: null }), between])).toEqual({ direct: [newer], indirect: [between] })
   expect(newerOf(undefined)).toEqual({ direct: [], indirect: [] })
-})
-
-it('tells who starts nothing any more from who keeps the steps', () => {
-  expect(usersText(['schedule nightly', 'runbook rb-b'])).toBe(
-    'This runbook is still referenced by schedule nightly, but it can no longer be started. This runbook’s steps are still included in runbook rb-b.',
-  )
-  expect(usersText([])).toBe('')
 })
 
 it('shows what a used runbook is given in place of its inputs', () => {

@@ -1,22 +1,9 @@
-import { isRunbookReference } from '../api/phraseFallback'
 import type { RunbookUse } from '../api/shapes'
 
 /** Uses with a newer version. Storing the runbook's source again takes those that no other runbook stands between. */
 export function newerOf(uses: readonly RunbookUse[] = []): { direct: RunbookUse[]; indirect: RunbookUse[] } {
   const newer = uses.filter((u) => u.newest_version !== null && u.newest_version > u.version)
   return { direct: newer.filter((u) => u.through.length === 0), indirect: newer.filter((u) => u.through.length > 0) }
-}
-
-/** What is said once a runbook was retired or removed, of those that still name or use it. */
-export function usersText(usedBy: readonly string[]): string {
-  const runbooks = usedBy.filter((u) => isRunbookReference(u))
-  const starters = usedBy.filter((u) => !isRunbookReference(u))
-  return [
-    starters.length > 0 && `This runbook is still referenced by ${starters.join(', ')}, but it can no longer be started.`,
-    runbooks.length > 0 && `This runbook’s steps are still included in ${runbooks.join(', ')}.`,
-  ]
-    .filter(Boolean)
-    .join(' ')
 }
 
 /** An input of a used runbook in the normal form: what it is given, or its default. */

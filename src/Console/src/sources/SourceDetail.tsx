@@ -13,6 +13,7 @@ import { Ago } from '../design/Time'
 import { PersonName } from '../people/names'
 import { confirm } from '../shell/confirm'
 import { ThingPage } from '../shell/ThingPage'
+import { Dependents } from '../targets/Dependents'
 import { UserText } from '../workspace/UserText'
 import { SourceForm } from './SourceForm'
 
@@ -37,7 +38,11 @@ export function SourceDetail({ name }: { name: string }) {
   const askToDrop = () =>
     confirm({
       title: `Remove ${name}?`,
-      effect: 'Cavra stops syncing this repository. Its runbooks are kept and can be edited in the console again.',
+      effect: (
+        <Dependents collection="sources" id={name} relation="The source of">
+          Cavra stops syncing this repository. Its runbooks and hosts are kept, and its runbooks can be edited in the console again.
+        </Dependents>
+      ),
       verb: 'Remove',
       danger: true,
       needsReason: false,

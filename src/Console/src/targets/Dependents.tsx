@@ -7,16 +7,18 @@ import { UserText } from '../workspace/UserText'
 const maxNamesPerKind = 20
 
 interface DependentsProps {
-  collection: 'hosts' | 'kube-clusters' | 'databases' | 'clouds' | 'credentials'
+  collection: 'hosts' | 'kube-clusters' | 'databases' | 'clouds' | 'credentials' | 'runbooks' | 'sources' | 'accounts' | 'notification-channels'
   id: string
   /** The environment whose value of a credential is removed. */
   scope?: string
+  /** The words before the dependents. */
+  relation?: string
   /** The effect on the item itself. */
   children: React.ReactNode
 }
 
 /** The text of a removal dialog: its effect, the runs that it cancels, and what else uses the item. */
-export function Dependents({ collection, id, scope = '', children }: DependentsProps) {
+export function Dependents({ collection, id, scope = '', relation = 'Used by', children }: DependentsProps) {
   const { data, isPending, isError } = useQuery({
     queryKey: ['removal', collection, id, scope],
     queryFn: ({ signal }) =>
@@ -35,7 +37,7 @@ export function Dependents({ collection, id, scope = '', children }: DependentsP
       {isError && <p>Could not check what depends on it.</p>}
       {data && withdrawn.length + others.length === 0 && <p>Nothing depends on it.</p>}
       <Warning title="Cancels" lines={withdrawn} />
-      <Warning title="Used by" lines={others} />
+      <Warning title={relation} lines={others} />
     </div>
   )
 }
