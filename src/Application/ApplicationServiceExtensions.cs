@@ -44,6 +44,7 @@ public static class ApplicationServiceExtensions
         .AddSingleton<TargetProposalService>()
         .AddSingleton<GrantOfferBuilder>()
         .AddSingleton<ScheduleBlockFinder>()
+        .AddSingleton<ScheduleService>()
         .AddSingleton<DependentRunService>()
         .AddSingleton<ConfigurationDependentFinder>()
         .AddSingleton<AccountOwnerChecker>()

@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.ConsolePages;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Http.SignIn;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Installation.Keys;
@@ -25,6 +26,7 @@ internal static class ApiStartup
         builder.Services.AddHostedService<InitialPresetStartupService>();
         builder.Services.AddSingleton<SharedKeyRefreshService>();
         builder.Services.AddHostedService(s => s.GetRequiredService<SharedKeyRefreshService>());
+        builder.Services.AddApiDocument().AddRequestBinding();
     }
 
     /// <summary>Sets up the request pipeline: manual, console, authorization and routes.</summary>
@@ -42,8 +44,9 @@ internal static class ApiStartup
         app.UseAccessControl();
         // Create the grain factory first. Mapping the routes needs the database, which is still being opened in the background.
         _ = app.Services.GetRequiredService<IGrainFactory>();
-        app.MapApiEndpoints();
+        app.MapApiGroup().MapApiEndpoints();
         if (settings.HasBuiltInAccounts) app.MapBuiltInAccounts();
+        app.BuildEndpointsInBackground();
         // Resolve the certificate monitor now, so that its gauges exist from startup instead of from the first worker connection.
         _ = app.Services.GetRequiredService<IWorkerCertificateMonitor>();
     }

@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Wire;
@@ -199,41 +199,10 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
     /// Returns the hex SHA-256 hash of the body with its properties sorted and <c>idempotency_key</c> omitted. Equivalent bodies have the
     /// same digest.
     /// </summary>
-    public string ComputeDigest()
-    {
-        using var buffer = new MemoryStream();
-        using (var json = new Utf8JsonWriter(buffer)) WriteCanonicalJson(Root, json, isRoot: true);
-        return Convert.ToHexStringLower(SHA256.HashData(buffer.GetBuffer().AsSpan(0, (int)buffer.Length)));
-    }
+    public string ComputeDigest() => RequestDigest.Compute(Root);
 
     /// <inheritdoc/>
     public void Dispose() => _document.Dispose();
-
-    private static void WriteCanonicalJson(JsonElement element, Utf8JsonWriter json, bool isRoot = false)
-    {
-        switch (element.ValueKind)
-        {
-            case JsonValueKind.Object:
-                json.WriteStartObject();
-                foreach (var property in element.EnumerateObject().OrderBy(p => p.Name, StringComparer.Ordinal))
-                {
-                    if (isRoot && property.Name == "idempotency_key") continue;
-                    json.WritePropertyName(property.Name);
-                    WriteCanonicalJson(property.Value, json);
-                }
-
-                json.WriteEndObject();
-                break;
-            case JsonValueKind.Array:
-                json.WriteStartArray();
-                foreach (var item in element.EnumerateArray()) WriteCanonicalJson(item, json);
-                json.WriteEndArray();
-                break;
-            default:
-                element.WriteTo(json);
-                break;
-        }
-    }
 
     private static ChoiceShape CreateEnumShape<T>(string description)
         where T : struct, Enum => new(description, WireNames<T>.All.Split(", "));

@@ -1,12 +1,16 @@
 using System.Buffers.Text;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
+using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
 
 /// <summary>Helpers for paged list responses, which have the form <c>{items, next_cursor}</c> with an opaque cursor.</summary>
 internal static class PaginationHelper
 {
+    private static readonly Refusal InvalidCursor = FieldErrors.Refuse("cursor", "is not a valid cursor for this list");
+
     /// <summary>
     /// Writes the page that <paramref name="readPage"/> returns, or a 400 response if it rejects the cursor with
     /// <see cref="BadCursorException"/>.
@@ -38,6 +42,23 @@ internal static class PaginationHelper
         if (await query.ValidateOrWriteProblemAsync())
             await WritePageAsync(context, () => Task.FromResult(CreatePage(items, keySelector, limit, cursor)));
     }
+
+    /// <summary>Returns the page, or a refusal if <paramref name="readPage"/> rejects the cursor.</summary>
+    public static async Task<ApiResult<Page<T>>> ReadPageAsync<T>(Func<Task<Page<T>>> readPage)
+    {
+        try
+        {
+            return await readPage();
+        }
+        catch (Exception e) when (e is BadCursorException or FormatException)
+        {
+            return InvalidCursor;
+        }
+    }
+
+    /// <summary>Returns one page of an in-memory collection, or a refusal if the cursor is invalid.</summary>
+    public static ApiResult<Page<T>> ToPage<T>(IEnumerable<T> items, Func<T, string> keySelector, PageQuery query, IComparer<string>? order = null) =>
+        Base64Url.IsValid(query.Cursor.AsSpan()) ? CreatePage(items, keySelector, query.Limit, query.Cursor, order) : InvalidCursor;
 
     /// <summary>Returns the last key of the previous page, or null for the first page.</summary>
     /// <exception cref="FormatException">The cursor is not valid.</exception>

@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
@@ -53,11 +53,7 @@ internal sealed class QueryParameterReader(HttpContext context) : TextFieldReade
     /// intended. Names that start with <c>_</c> are reserved for the client, for example for cache busting.
     /// </summary>
     public static IEnumerable<(string Name, string Problem)> FindUnknownParameters(HttpRequest request, IReadOnlySet<string> knownNames) =>
-        from name in request.Query.Keys
-        where !knownNames.Contains(name) && !name.StartsWith('_')
-        select (name, knownNames.Count == 0 ? "is not supported: this endpoint takes no parameters"
-            : $"is not a known parameter.{(SpellingSuggester.FindClosestMatch(name, knownNames) is { } suggestion ? $" Did you mean {suggestion}?" : "")} Supported parameters: "
-                + string.Join(", ", knownNames.Order(StringComparer.Ordinal)));
+        CheckedQuery.FindUnknownParameters(request, knownNames);
 
     /// <summary>
     /// Returns true if all parameters are known and valid. Otherwise, writes a 400 response and returns false. Unknown parameters are

@@ -16,12 +16,16 @@ internal static class RequestBodyReader
     private static readonly JsonDocumentOptions DocumentOptions = new() { MaxDepth = MaxDepth, AllowDuplicateProperties = false };
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = MaxDepth };
 
+    public static async ValueTask<JsonBody?> ReadJsonObjectAsync(
+        HttpContext context, bool optional = false, Func<HttpContext, ApiError, string, Task>? writeError = null, int maxBytes = MaxBodyBytes) =>
+        await ReadJsonDocumentAsync(context, optional, writeError, maxBytes) is { } document ? new JsonBody(document, context) : null;
+
     /// <summary>
     /// Reads the body as a JSON object. Returns null after writing an error response. If the body is optional, a missing body is read as an
     /// empty object.
     /// </summary>
     /// <param name="writeError">Writes an error response from a code and a detail message. Defaults to <see cref="ProblemResponseWriter"/>.</param>
-    public static async ValueTask<JsonBody?> ReadJsonObjectAsync(
+    public static async ValueTask<JsonDocument?> ReadJsonDocumentAsync(
         HttpContext context,
         bool optional = false,
         Func<HttpContext, ApiError, string, Task>? writeError = null,
@@ -31,9 +35,9 @@ internal static class RequestBodyReader
         writeError ??= ProblemResponseWriter.WriteAsync;
         var bytes = await ReadValidatedBytesAsync(context, optional, IsJsonMediaType, writeError, maxBytes);
         if (bytes is null) return null;
-        if (optional && bytes.Value.Length == 0) return JsonBody.Empty;
+        if (optional && bytes.Value.Length == 0) return JsonDocument.Parse("{}");
         var document = ParseStrictJson(bytes.Value, out var problem);
-        if (document?.RootElement.ValueKind == JsonValueKind.Object) return new JsonBody(document, context);
+        if (document?.RootElement.ValueKind == JsonValueKind.Object) return document;
         document?.Dispose();
         await writeError(context, ApiError.MalformedBody, problem ?? "The body must be a JSON object.");
         return null;

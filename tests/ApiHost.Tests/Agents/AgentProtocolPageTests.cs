@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Application.Schemas;
 using Cavra.Actors.Application.Workers.Frames;
@@ -113,10 +113,11 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
     };
 
     [Fact]
-    public void ProtocolPage_GeneratedTables_MatchCode()
+    public async Task ProtocolPage_GeneratedTables_MatchCode()
     {
+        var document = JsonNode.Parse((await fixture.Host.CreateClient(null).GetAsync("/openapi/v1.json")).Text)!;
         var page = File.ReadAllText(Path.Combine(GeneratedDocument.Root, PagePath));
-        page = ReplaceSection(page, "requests", FormatRequests());
+        page = ReplaceSection(page, "requests", FormatRequests(document));
         page = ReplaceSection(page, "common", FormatFieldTable(GetFieldRows(FrameSchemaProvider.GetDocumentedSchema(FrameKind.All[0]), "", n => CommonFields.Concat(SessionFields).Contains(n), true)));
         page = ReplaceSection(page, "frames", string.Join('\n', FrameKind.All.Select(FormatFrameSection)));
         page = ReplaceSection(page, "codes", FormatThreeColumnTable(
@@ -134,23 +135,26 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         return page[..contentStart] + "\n" + content + "\n" + page[page.IndexOf("<!-- end -->", contentStart, StringComparison.Ordinal)..];
     }
 
-    private string FormatRequests()
+    private string FormatRequests(JsonNode document)
     {
         var text = new StringBuilder("| Request | Description |\n|---|---|\n");
         var details = new StringBuilder();
         foreach (var endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>())
         {
             if (!EndpointAuthorizationSummary.FromEndpoint(endpoint)!.IsWorker) continue;
-            var doc = endpoint.Metadata.GetMetadata<RouteDoc>()!;
+            var doc = RouteDescription.From(endpoint);
             var request = $"{endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods[0]} /{endpoint.RoutePattern.RawText!.Trim('/')}";
-            text.Append($"| `{request}` | {doc.Summary} |\n");
-            if (doc.Body is null && doc.QueryParameters.IsEmpty) continue;
+            var operation = document["paths"]![request.Split(' ')[1]]![request.Split(' ')[0].ToLowerInvariant()]!;
+            var bodyName = ((string?)operation["requestBody"]?["content"]?["application/json"]?["schema"]?["$ref"])?.Split('/')[^1];
+            var query = operation["parameters"]?.AsArray().OfType<JsonNode>().Where(parameter => (string?)parameter["in"] == "query").ToList() ?? [];
+            text.Append($"| `{request}` | {operation["summary"]} |\n");
+            if (bodyName is null && query.Count == 0) continue;
             var key = request.Split('/').Last(segment => !segment.StartsWith('{'));
             if (!Purposes.ContainsKey(key)) key = $"{request.Split(' ')[0]} {key}";
             details.Append($"\n### `{request}`\n\n{Purposes[key]}\n\n");
-            details.Append(doc.Body?.Name == "StepResult"
+            details.Append(bodyName == "StepResult"
                 ? "The request body has the same fields as the [`session.result` message](#sessionresult-from-the-worker).\n"
-                : RequestFields(doc));
+                : RequestFields(bodyName is null ? null : document["components"]!["schemas"]![bodyName], query));
             details.Append($"\n{Responses[key]}").Append(doc.ResponseExample is null ? "\n" : $" For example:\n\n`{doc.ResponseExample}`\n");
         }
 
@@ -169,13 +173,15 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
 
     private static string FormatFieldName(string name, bool isRequired) => isRequired ? $"**`{name}`**" : $"`{name}`";
 
-    private static string RequestFields(RouteDoc doc)
+    private static string RequestFields(JsonNode? body, List<JsonNode> query)
     {
-        var table = FormatFieldTable(doc.Body?.Schema is { } schema
-            ? GetFieldRows(schema(), "", _ => true, false)
-            : doc.QueryParameters.Select(
-                f => (FormatFieldName(f.Name, f.Required), SchemaDescriptionFormatter.DescribeSchema(JsonNode.Parse(f.Schema)!), f.Description)));
-        var introduction = doc.Body is null ? "The request takes the following query parameters." : "The request body has the following fields.";
+        var table = FormatFieldTable(body is not null
+            ? GetFieldRows(body, "", _ => true, false)
+            : query.Select(parameter => (
+                FormatFieldName((string)parameter["name"]!, (bool?)parameter["required"] == true),
+                SchemaDescriptionFormatter.DescribeSchema(parameter["schema"]!),
+                (string)parameter["description"]!)));
+        var introduction = body is null ? "The request takes the following query parameters." : "The request body has the following fields.";
         return $"{introduction} {Legend(table)}\n\n{table}";
     }
 

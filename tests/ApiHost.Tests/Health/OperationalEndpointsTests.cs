@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Testing;
 using Microsoft.AspNetCore.Routing;
@@ -83,10 +83,10 @@ public sealed class OperationalEndpointsTests(ApiFixture fixture)
     {
         var document = await _anonymous.GetAsync("/openapi/v1.json");
         document.Status.ShouldBe(200);
-        document["openapi"].GetString().ShouldBe("3.1.0");
+        document["openapi"].GetString().ShouldStartWith("3.1.");
         foreach (var endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>())
         {
-            var doc = endpoint.Metadata.GetMetadata<RouteDoc>().ShouldNotBeNull(endpoint.DisplayName);
+            var doc = RouteDescription.From(endpoint);
             var path = "/" + endpoint.RoutePattern.RawText!.Trim('/');
             foreach (var method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods)
             {
@@ -95,7 +95,7 @@ public sealed class OperationalEndpointsTests(ApiFixture fixture)
                 var successResponse = operation.GetProperty("responses").GetProperty($"{doc.Status}");
                 if (doc.ResponseMediaType == "application/json" && doc.Status is not (101 or 204))
                     successResponse.GetProperty("content").GetProperty("application/json").TryGetProperty("example", out _).ShouldBeTrue($"{method} {path}");
-                if (doc.Body is not null)
+                if (doc.BodyMediaTypes.Count > 0)
                     operation.TryGetProperty("requestBody", out _).ShouldBeTrue($"{method} {path}");
             }
         }

@@ -1,10 +1,10 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Changes;
 using Cavra.Actors.Testing.Documents;
 using Cavra.Actors.Wire;
+using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -94,8 +94,8 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             |---|---|---|
 
             """);
-        foreach (var (route, access, doc) in GetAuthenticatedRoutes())
-            page.Append($"| `{route}` | {ShortenSummary(doc.Summary)} | {FormatAllowedRoles(access)} |\n");
+        foreach (var (route, access, summary) in GetAuthenticatedRoutes())
+            page.Append($"| `{route}` | {ShortenSummary(summary)} | {FormatAllowedRoles(access)} |\n");
         page.Append("""
 
             ## Live events
@@ -169,12 +169,12 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
         return access.RequiresPerson ? $"{roles}; people only" : roles;
     }
 
-    private IEnumerable<(string Route, EndpointAuthorizationSummary Access, RouteDoc Doc)> GetAuthenticatedRoutes() =>
+    private IEnumerable<(string Route, EndpointAuthorizationSummary Access, string Summary)> GetAuthenticatedRoutes() =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
         let access = EndpointAuthorizationSummary.FromEndpoint(endpoint)!
         where access is { IsAnonymous: false, IsWorker: false }
         from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods
         let route = $"{method} /{endpoint.RoutePattern.RawText!.Trim('/')}"
         orderby route[(route.IndexOf(' ', StringComparison.Ordinal) + 1)..], method
-        select (route, access, endpoint.Metadata.GetMetadata<RouteDoc>()!);
+        select (route, access, endpoint.Metadata.GetMetadata<IEndpointSummaryMetadata>()!.Summary);
 }

@@ -1,5 +1,5 @@
+using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Identity;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Application.Accounts;
@@ -66,8 +66,8 @@ public sealed class UnknownFieldTests(ApiFixture fixture)
     private IEnumerable<(string Route, string? Example)> GetJsonBodyRoutes() =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
         where EndpointAuthorizationSummary.FromEndpoint(endpoint) is { IsWorker: false }
-        let doc = endpoint.Metadata.GetMetadata<RouteDoc>()
-        where doc is { Body: not null } && doc.BodyMediaTypes.Contains("application/json")
+        let doc = RouteDescription.From(endpoint)
+        where doc.AcceptsJson
         from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods
         let route = $"{method} /{endpoint.RoutePattern.RawText!.Trim('/')}"
         where !ExcludedRoutes.Contains(route)

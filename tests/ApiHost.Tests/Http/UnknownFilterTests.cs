@@ -1,5 +1,5 @@
+using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Application.Accounts;
 using Microsoft.AspNetCore.Routing;
@@ -37,7 +37,7 @@ public sealed class UnknownFilterTests(ApiFixture fixture)
         where EndpointAuthorizationSummary.FromEndpoint(endpoint) is { IsAnonymous: false, IsWorker: false }
             && endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods.Contains("GET")
         let path = "/" + endpoint.RoutePattern.RawText!.Trim('/')
-        where !path.Contains('{', StringComparison.Ordinal) || endpoint.Metadata.GetMetadata<RouteDoc>()!.QueryParameters.Length > 0
+        where !path.Contains('{', StringComparison.Ordinal) || RouteDescription.From(endpoint) is { QueryType: not null } or { QueryParameters.Length: > 0 }
         select path.Replace("{id}", path.Contains("/runbooks/", StringComparison.Ordinal) ? "rb-harmless" : $"{session}", StringComparison.Ordinal)
             .Replace("{step}", "1", StringComparison.Ordinal);
 }

@@ -1,5 +1,5 @@
+using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Application.Accounts;
 using Microsoft.AspNetCore.Routing;
@@ -39,11 +39,11 @@ public sealed class UnknownResourceTests(ApiFixture fixture)
         .Replace("{id}", path.Contains("/executions/", StringComparison.Ordinal) ? "999999999" : "no-such-name", StringComparison.Ordinal)
         .Replace("{name}", "no-such-name", StringComparison.Ordinal).Replace("{step}", "1", StringComparison.Ordinal);
 
-    private IEnumerable<(string Method, string Path, RouteDoc Doc)> GetMutatingResourceRoutes() =>
+    private IEnumerable<(string Method, string Path, RouteDescription Doc)> GetMutatingResourceRoutes() =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
         where EndpointAuthorizationSummary.FromEndpoint(endpoint) is { IsAnonymous: false, IsWorker: false }
         let method = endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods[0]
         let path = "/" + endpoint.RoutePattern.RawText!.Trim('/')
         where method != "GET" && path.Contains('{', StringComparison.Ordinal) && !UpsertRoutes.Contains($"{method} {path}")
-        select (method, path, endpoint.Metadata.GetMetadata<RouteDoc>()!);
+        select (method, path, RouteDescription.From(endpoint));
 }

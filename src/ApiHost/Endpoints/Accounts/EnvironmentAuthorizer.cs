@@ -100,13 +100,14 @@ internal sealed class EnvironmentAuthorizer(ServiceAccountAuthorizer accountLimi
     }
 
     /// <summary>Writes a 403 response for a resource that is not confined to the caller's environments.</summary>
-    public Task WriteOutOfScopeProblemAsync(HttpContext context, string resourceName)
+    public Task WriteOutOfScopeProblemAsync(HttpContext context, string resourceName) =>
+        ProblemResponseWriter.WriteAsync(context, CreateOutOfScopeRefusal(AuthenticatedCaller.FromContext(context).Actor, resourceName));
+
+    public Refusal CreateOutOfScopeRefusal(Actor actor, string resourceName)
     {
-        var allowed = string.Join(
-            ", ", GetReadableEnvironments(AuthenticatedCaller.FromContext(context).Actor).Select(environment => environment.ToWireName()));
-        return ProblemResponseWriter.WriteAsync(
-            context, ApiError.AccountScope,
-            $"{resourceName} is outside this account's environments ({allowed}). Ask an admin to give the account access.");
+        var allowed = string.Join(", ", GetReadableEnvironments(actor).Select(environment => environment.ToWireName()));
+        return Refusal.Create(
+            ApiError.AccountScope, $"{resourceName} is outside this account's environments ({allowed}). Ask an admin to give the account access.");
     }
 
     private async Task<bool> CanReadSessionAsync(HttpContext context, SessionId sessionId)

@@ -1,3 +1,6 @@
+using Cavra.Actors.Application.Validation;
+using Cavra.Actors.Sessions;
+
 namespace Cavra.Actors.ApiHost.Http.Idempotency;
 
 /// <summary>
@@ -7,10 +10,23 @@ namespace Cavra.Actors.ApiHost.Http.Idempotency;
 internal static class IdempotencyKeyReader
 {
     public const string HeaderName = "Idempotency-Key";
+    public const string InvalidKeyMessage = "must be 1 to 255 visible ASCII characters";
+    public const int MaxLength = 255;
 
     private const string BodyFieldName = "idempotency_key";
-    private const string InvalidKeyMessage = "must be 1 to 255 visible ASCII characters";
-    private const int MaxLength = 255;
+
+    /// <summary>Returns the key with the digest of the request, or null if it has no key. A key in the body must match the header.</summary>
+    public static IdempotencyMark? ReadMark(HttpContext context, JsonElement body, FieldErrors errors)
+    {
+        var hasBodyKey = body.TryGetProperty(BodyFieldName, out var field) && field.ValueKind == JsonValueKind.String;
+        var bodyKey = hasBodyKey ? field.GetString() : null;
+        var headers = context.Request.Headers[HeaderName];
+        var header = headers.Count == 0 ? null : headers[0] ?? "";
+        if (headers.Count > 1 || (header is not null && !IsValidKey(header))) errors.Fail(HeaderName, InvalidKeyMessage);
+        else if (header is not null && hasBodyKey && bodyKey != header) errors.Fail(BodyFieldName, $"does not match the {HeaderName} header");
+        if ((header ?? bodyKey) is not { } key) return null;
+        return new(key, RequestDigest.Compute(body), $"{context.Request.Method} {context.Request.Path}");
+    }
 
     /// <summary>Reads the key from the body field. Validation errors are added to <paramref name="body"/>.</summary>
     public static string? ReadFromBody(JsonBody body)

@@ -18,6 +18,23 @@ internal sealed class IdempotentRequestExecutor(
     private static readonly TimeSpan InFlightWaitTimeout = TimeSpan.FromSeconds(10);
     private readonly ConcurrentDictionary<(string Tenant, string Key), InFlightRequest> _inFlight = new();
 
+    /// <summary>Replays the response to an earlier request with the same key, or else runs the handler and stores its successful response.</summary>
+    public async Task<ApiResult<T>> ExecuteAsync<T>(HttpContext context, Func<Task<ApiResult<T>>> handler)
+        where T : class
+    {
+        var caller = ApiCaller.From(context);
+        if (caller.Idempotency is not { } mark) return await handler();
+        var result = ApiResult<T>.ProblemWritten;
+        await ExecuteOrReplayAsync(context, caller.Tenant, mark, checkStoreFirst: true, async _ =>
+        {
+            result = await handler();
+            if (result is { Refusal: null, Body: { } body })
+                await StoreResponseAsync(context, caller.Tenant, mark, result.GetStatus(context), ApiResponseWriter.SerializeToUtf8Bytes(body));
+            return true;
+        });
+        return result;
+    }
+
     /// <summary>Runs the request handler, or replays the stored response if the idempotency key has already been used.</summary>
     /// <param name="checkStoreFirst">
     /// Whether to check for a stored response before running the handler. If false, the store is checked only when the handler returns

@@ -1,6 +1,3 @@
-using Cavra.Actors.ApiHost.Endpoints.Accounts;
-using Cavra.Actors.ApiHost.Endpoints.Executions;
-using Cavra.Actors.ApiHost.Endpoints.Teams;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
@@ -13,9 +10,6 @@ internal sealed record RouteDoc(string Summary)
 
     /// <summary>The wire type of the response body, or null if there is no body or it has another media type.</summary>
     public Type? ResponseType { get; init; }
-
-    /// <summary>Whether <see cref="ResponseType"/> comes from the handler's signature. See <see cref="TypedRouteExtensions"/>.</summary>
-    public bool IsTyped { get; init; }
 
     public string ResponseMediaType { get; init; } = "application/json";
 
@@ -47,6 +41,21 @@ internal sealed record RouteDoc(string Summary)
 
     /// <summary>Whether the endpoint accepts an <c>If-Match</c> header although its response is not <see cref="IVersioned"/>.</summary>
     public bool SupportsIfMatch { get; init; }
+
+    public static void ApplyToEndpoint(EndpointBuilder endpoint)
+    {
+        if (endpoint.Metadata.OfType<RouteDoc>().LastOrDefault() is not { } doc) return;
+        endpoint.Metadata.Add(new EndpointSummaryAttribute(doc.Summary));
+        if (doc.ResponseType is not null) endpoint.Metadata.Add(new ProducesResponseTypeMetadata(200, doc.ResponseType, ["application/json"]));
+        var route = RouteDescription.From(endpoint);
+        (route.Status, route.ResponseMediaType, route.ResponseExample) = (doc.Status, doc.ResponseMediaType, doc.ResponseExample);
+        (route.UsesPlainErrors, route.SupportsIdempotencyKey) = (doc.UsesPlainErrors, doc.SupportsIdempotencyKey);
+        (route.SupportsIfMatch, route.BodyExample, route.QueryParameters) = (doc.SupportsIfMatch, doc.BodyExample, doc.QueryParameters);
+        route.ResponseHeaders.AddRange(doc.ResponseHeaders.Select(h => (h.Name, h.Description, h.Schema.Contains("integer", StringComparison.Ordinal))));
+        route.ErrorCodes.AddRange(doc.ErrorCodes);
+        if (doc.Body is not null || doc.BodyMediaTypes is ["application/octet-stream"]) route.BodyMediaTypes = doc.BodyMediaTypes;
+        if (doc.Body?.Schema is not null) (route.BodyName, route.BodySchema) = (doc.Body.Name, doc.Body.Schema);
+    }
 }
 
 /// <summary>
@@ -93,12 +102,6 @@ internal static class DocumentedRouteExtensions
         routes.MapDocumentedRoute(HttpMethods.Delete, pattern, handler, doc);
 
     private static IEndpointConventionBuilder MapDocumentedRoute(
-        this IEndpointRouteBuilder routes, string method, string pattern, RequestDelegate handler, RouteDoc doc)
-    {
-        var route = routes.MapMethods(pattern, [method], handler).WithMetadata(doc);
-        route.Add(SessionEnvironmentGuard.ApplyToEndpoint);
-        route.Add(TeamAccessGuard.ApplyToEndpoint);
-        route.Add(ReadOnlyAccountGuard.ApplyToEndpoint);
-        return route;
-    }
+        this IEndpointRouteBuilder routes, string method, string pattern, RequestDelegate handler, RouteDoc doc) =>
+        routes.MapMethods(pattern, [method], handler).WithMetadata(doc);
 }

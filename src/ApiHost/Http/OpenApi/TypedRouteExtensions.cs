@@ -1,25 +1,4 @@
-using Cavra.Actors.Wire;
-
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
-
-/// <summary>The result of a typed handler: a response body or a refusal. Handlers return either one, which converts implicitly.</summary>
-internal sealed record ApiResult<T>
-    where T : class
-{
-    /// <summary>The result of a handler that has already written a problem response, for example while it validated the request.</summary>
-    public static readonly ApiResult<T> ProblemWritten = new();
-
-    public T? Body { get; init; }
-
-    public Refusal? Refusal { get; init; }
-
-    /// <summary>The status of a successful response, if it differs from <see cref="RouteDoc.Status"/>.</summary>
-    public int? Status { get; init; }
-
-    public static implicit operator ApiResult<T>(T body) => new() { Body = body };
-
-    public static implicit operator ApiResult<T>(Refusal refusal) => new() { Refusal = refusal };
-}
 
 /// <summary>
 /// Maps handlers that return their response. The OpenAPI document takes the response type from the handler's signature, so the compiler
@@ -43,7 +22,7 @@ internal static class TypedRouteExtensions
         this IEndpointRouteBuilder routes, string pattern, Func<HttpContext, Task<ApiResult<T>>> handler, RouteDoc doc)
         where T : class => routes.MapDelete(pattern, CreateDelegate(handler, doc), WithResponse<T>(doc));
 
-    private static RouteDoc WithResponse<T>(RouteDoc doc) => doc with { ResponseType = typeof(T), IsTyped = true };
+    private static RouteDoc WithResponse<T>(RouteDoc doc) => doc with { ResponseType = typeof(T) };
 
     private static RequestDelegate CreateDelegate<T>(Func<HttpContext, Task<ApiResult<T>>> handler, RouteDoc doc)
         where T : class => async context =>

@@ -10,7 +10,7 @@ using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
+namespace Cavra.Actors.Application.Schedules;
 
 /// <summary>Predicts a schedule's next run from the plan that it would use and the channels that its events would be routed to.</summary>
 internal sealed class ScheduleOutlookBuilder(IGrainFactory grains, INotificationChannelDirectory channels)

@@ -1,9 +1,9 @@
 using Cavra.Actors.Schedules;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
+namespace Cavra.Actors.Application.Schedules;
 
 /// <summary>A preview of a schedule's upcoming runs.</summary>
-internal sealed record SchedulePreview
+public sealed record SchedulePreview
 {
     /// <summary>The next ten run times.</summary>
     public required ImmutableArray<ScheduleDate> Next { get; init; }
@@ -26,8 +26,8 @@ internal sealed record SchedulePreview
 /// <summary>A reason why a scheduled run would be rejected.</summary>
 /// <param name="Code">The error code.</param>
 /// <param name="Detail">A human-readable description of the error.</param>
-internal sealed record ScheduleProblem(string Code, string Detail);
+public sealed record ScheduleProblem(string Code, string Detail);
 
 /// <summary>A schedule's recent runs, including skipped runs, newest first.</summary>
 /// <param name="Items">At most 50 entries.</param>
-internal sealed record ScheduleHistory(ImmutableArray<ScheduleRun> Items);
+public sealed record ScheduleHistory(ImmutableArray<ScheduleRun> Items);

@@ -1,0 +1,69 @@
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
+using Cavra.Actors.ApiHost.Endpoints.Teams;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Http;
+
+/// <summary>Configures how ASP.NET binds requests, and the checks that every route of the API shares.</summary>
+internal static class ApiRouteExtensions
+{
+    /// <summary>Call this after all other registrations, because adding routing again would restore the policy that it removes.</summary>
+    public static void AddRequestBinding(this IServiceCollection services)
+    {
+        services.ConfigureHttpJsonOptions(json =>
+        {
+            var options = json.SerializerOptions;
+            options.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower;
+            options.PropertyNameCaseInsensitive = false;
+            options.NumberHandling = JsonNumberHandling.Strict;
+            // The OpenAPI generator reads its schemas with this limit. RequestBodyReader limits the depth of requests.
+            options.MaxDepth = 128;
+            options.Converters.Add(new InstantJsonConverter());
+            options.TypeInfoResolver = ApiJsonSerialization.Options.TypeInfoResolver!.WithAddedModifier(SessionEventPayload.AddFields);
+        });
+        // Routing would refuse a wrong media type before the token is checked. RequestCheckMiddleware refuses it afterward.
+        services.Remove(services.Single(service => !service.IsKeyedService && service.ImplementationType?.Name == "AcceptsMatcherPolicy"));
+    }
+
+    /// <summary>Returns the group for all routes. After authorization, it applies the guards, and then checks the request's fields.</summary>
+    public static RouteGroupBuilder MapApiGroup(this IEndpointRouteBuilder routes)
+    {
+        var group = routes.MapGroup("");
+        IEndpointConventionBuilder conventions = group;
+        // Each convention wraps the earlier ones, so the last one runs first.
+        conventions.Add(RequestCheckMiddleware.ApplyToEndpoint);
+        conventions.Finally(RouteDoc.ApplyToEndpoint);
+        conventions.Finally(SessionEnvironmentGuard.ApplyToEndpoint);
+        conventions.Finally(TeamAccessGuard.ApplyToEndpoint);
+        conventions.Finally(ReadOnlyAccountGuard.ApplyToEndpoint);
+        return group;
+    }
+
+    /// <summary>Adds a check that runs after authorization, and before the body is read. It returns null to allow the request.</summary>
+    public static TBuilder WithGuard<TBuilder>(this TBuilder builder, Func<HttpContext, Refusal?> check)
+        where TBuilder : IEndpointConventionBuilder
+    {
+        builder.Add(endpoint =>
+        {
+            var next = endpoint.RequestDelegate!;
+            endpoint.RequestDelegate = context => check(context) is { } refusal ? ProblemResponseWriter.WriteAsync(context, refusal) : next(context);
+        });
+        return builder;
+    }
+
+    /// <summary>Builds the mapped endpoints once, while the cluster starts. Routing and authorization would otherwise each build them later.</summary>
+    public static void BuildEndpointsInBackground(this IEndpointRouteBuilder routes)
+    {
+        var cached = new CompositeEndpointDataSource([.. routes.DataSources]);
+        routes.DataSources.Clear();
+        routes.DataSources.Add(cached);
+        // A failure occurs again when the pipeline reads the endpoints.
+        _ = Task.Run(() => cached.Endpoints);
+    }
+}
