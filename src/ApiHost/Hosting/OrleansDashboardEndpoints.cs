@@ -1,6 +1,5 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Wire;
 using Orleans.Dashboard;
@@ -23,18 +22,11 @@ internal sealed class OrleansDashboardEndpoints(SiloSettings settings, Dashboard
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes
-            .MapGroup("/api/v1/admin")
-            .RequireAuthorization(AccessPolicies.Admin)
-            .MapPost(
-                "/dashboard",
-                GrantDashboardAccessAsync,
-                new RouteDoc("Grant this browser read access to the Orleans dashboard for up to one hour")
-                {
-                    ResponseExample = """{"address":"/orleans/","expires_at":"2026-01-01T13:00:00Z"}""",
-                    ErrorCodes = [ApiError.NotFound],
-                }
-            );
+        routes.MapPost("/api/v1/admin/dashboard", GrantDashboardAccessAsync)
+            .WithSummary("Grant this browser read access to the Orleans dashboard for up to one hour")
+            .WithResponseExample("""{"address":"/orleans/","expires_at":"2026-01-01T13:00:00Z"}""")
+            .ProducesErrors(ApiError.NotFound)
+            .RequireAuthorization(AccessPolicies.Admin);
         if (settings.Cluster.HasDashboard)
             routes.MapOrleansDashboard(DashboardCookieManager.DashboardPath).RequireAuthorization(AccessPolicies.Admin)
                 .AddEndpointFilter(ApplySecurityRestrictionsAsync);

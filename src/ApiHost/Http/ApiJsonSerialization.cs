@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Cavra.Actors.Wire;
 
@@ -15,7 +16,20 @@ internal static class ApiJsonSerialization
         {
             TypeInfoResolver = JsonTypeInfoResolver.Combine(WireJson.Options.TypeInfoResolver, new DefaultJsonTypeInfoResolver()),
         };
+        options.Converters.Add(new EnumNameConverterFactory());
         options.MakeReadOnly();
         return options;
+    }
+
+    /// <summary>Gives snake_case names to an enum that has no converter of its own, so that the API never uses its numbers.</summary>
+    private sealed class EnumNameConverterFactory : JsonConverterFactory
+    {
+        private readonly JsonStringEnumConverter _names = new(JsonNamingPolicy.SnakeCaseLower, allowIntegerValues: false);
+
+        public override bool CanConvert(Type typeToConvert) =>
+            typeToConvert.IsEnum && !typeToConvert.IsDefined(typeof(JsonConverterAttribute), inherit: false);
+
+        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+            _names.CreateConverter(typeToConvert, options);
     }
 }

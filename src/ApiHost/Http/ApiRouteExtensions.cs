@@ -24,7 +24,7 @@ internal static class ApiRouteExtensions
             options.NumberHandling = JsonNumberHandling.Strict;
             // The OpenAPI generator reads its schemas with this limit. RequestBodyReader limits the depth of requests.
             options.MaxDepth = 128;
-            options.Converters.Add(new InstantJsonConverter());
+            foreach (var converter in ApiJsonSerialization.Options.Converters) options.Converters.Add(converter);
             options.TypeInfoResolver = ApiJsonSerialization.Options.TypeInfoResolver!.WithAddedModifier(SessionEventPayload.AddFields);
         });
         // Routing would refuse a wrong media type before the token is checked. RequestCheckMiddleware refuses it afterward.

@@ -1,6 +1,5 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Mcp;
@@ -30,14 +29,11 @@ internal sealed class AiAgentSignInEndpoints(ApiSettings settings)
     /// <summary>Maps the metadata URL for <c>/mcp</c>, and the root metadata URL that clients try when no response has specified one.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var anonymous = routes.MapGroup(MetadataPath).AllowAnonymous();
-        foreach (var suffix in new[] { "", ResourcePath })
-            anonymous.MapGet(suffix, GetResourceMetadataAsync,
-                new RouteDoc("Get the OAuth protected resource metadata for AI agent sign-in (RFC 9728)")
-                {
-                    ResponseExample = MetadataExample,
-                    ErrorCodes = [ApiError.NotFound],
-                });
+        var anonymous = routes.MapGroup(MetadataPath).AllowAnonymous()
+            .WithSummary("Get the OAuth protected resource metadata for AI agent sign-in (RFC 9728)")
+            .WithResponseExample(MetadataExample).ProducesErrors(ApiError.NotFound);
+        anonymous.MapGet("", GetResourceMetadataAsync);
+        anonymous.MapGet(ResourcePath, GetResourceMetadataAsync);
     }
 
     /// <summary>Returns the <c>WWW-Authenticate</c> header value for a request without a valid token.</summary>

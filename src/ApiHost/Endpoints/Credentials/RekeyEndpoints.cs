@@ -1,6 +1,5 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
@@ -14,30 +13,18 @@ namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 /// </summary>
 internal sealed class RekeyEndpoints(CredentialEditor editor, AdminTenantAuthorizer adminTenant)
 {
-    public void Map(IEndpointRouteBuilder routes) =>
-        routes
-            .MapGroup("/api/v1/admin")
-            .RequireAuthorization(AccessPolicies.Admin)
-            .MapTypedPost(
-                "/rekey",
-                RekeySecretsAsync,
-                new RouteDoc("Re-encrypt credentials and keys with the newest encryption key")
-                {
-                    Body = RequestBodyDoc.Empty,
-                    BodyExample = "{}",
-                    ResponseExample = """{"key_id":"5f0c1b7a90d2e344","sealed":12,"left":0}""",
-                    ErrorCodes = [ApiError.CredentialStore],
-                }
-            );
+    public void Map(IEndpointRouteBuilder routes) => routes.MapPost("/api/v1/admin/rekey", RekeySecretsAsync)
+        .WithSummary("Re-encrypt credentials and keys with the newest encryption key")
+        .AcceptsEmptyBody().WithResponseExample("""{"key_id":"5f0c1b7a90d2e344","sealed":12,"left":0}""")
+        .ProducesErrors(ApiError.CredentialStore)
+        .RequireAuthorization(AccessPolicies.Admin);
 
-    private async Task<ApiResult<RekeyAnswer>> RekeySecretsAsync(HttpContext context)
+    private async Task<ApiResult<RekeyAnswer>> RekeySecretsAsync(ApiCaller caller, CancellationToken token)
     {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
-        if (body is null || !await body.ValidateOrWriteProblemAsync(context)) return ApiResult<RekeyAnswer>.ProblemWritten;
-        if (await adminTenant.RejectOtherTenantAsync(context, "Re-encrypting secrets")) return ApiResult<RekeyAnswer>.ProblemWritten;
+        if (await adminTenant.CheckAsync(caller.Tenant, "Re-encrypting secrets", "", token) is { } refusal) return refusal;
         try
         {
-            var result = await editor.RekeyAllValuesAsync(NamedResourceHelper.GetAuthor(context), context.RequestAborted);
+            var result = await editor.RekeyAllValuesAsync(caller.ToAuthor(), token);
             return new RekeyAnswer(result.KeyId, result.ReencryptedCount, result.SkippedValues.Count);
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException)

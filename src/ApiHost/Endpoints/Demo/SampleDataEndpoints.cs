@@ -1,7 +1,9 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.SampleData;
 using Cavra.Actors.Wire;
 
@@ -13,8 +15,9 @@ namespace Cavra.Actors.ApiHost.Endpoints.Demo;
 /// </summary>
 internal sealed class SampleDataEndpoints(SampleDataGenerator generator, ISampleSessionRemover sampleSessions, ApiSettings settings) : IDisposable
 {
-    private const int MaxDays = 365;
-    private const int MaxSessions = 20_000;
+    private static readonly Refusal Unavailable =
+        Refusal.Create(ApiError.NotFound, "Sample data is available only in the demo tenant of a development instance.");
+
     private readonly SemaphoreSlim _semaphore = new(1);
 
     /// <inheritdoc/>
@@ -23,45 +26,32 @@ internal sealed class SampleDataEndpoints(SampleDataGenerator generator, ISample
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/demo/history").RequireAuthorization(AccessPolicies.Admin);
-        group.MapTypedPost("", GenerateSampleDataAsync,
-            new RouteDoc("Generate sample data on a development instance. This replaces any existing sample data")
-            {
-                Body = new("MadeUpHistory", static body => ReadGenerationOptions(body)),
-                BodyExample = """{"days":90,"runs":1200,"seed":1}""",
-                ResponseExample = """{"runs":1200,"left":[]}""",
-            });
-        group.MapTypedDelete("", DeleteSampleDataAsync, new RouteDoc("Delete the sample data") { ResponseExample = """{"runs":1200}""" });
+        group.MapPost("", GenerateAsync)
+            .WithSummary("Generate sample data on a development instance. This replaces any existing sample data")
+            .WithRequestExample("""{"days":90,"runs":1200,"seed":1}""").WithResponseExample("""{"runs":1200,"left":[]}""");
+        group.MapDelete("", DeleteAsync).WithSummary("Delete the sample data").WithResponseExample("""{"runs":1200}""");
     }
 
-    private static (int Days, int Runs, int Seed) ReadGenerationOptions(JsonBody body) => (
-        body.ReadInt32("days", "Number of days of history to generate (default: 90)", 1, MaxDays) ?? 90,
-        body.ReadInt32("runs", "Number of runs to generate (default: 1200)", 1, MaxSessions) ?? 1200,
-        body.ReadInt32("seed", "Random seed. Different seeds generate different data (default: 1)", 0, int.MaxValue) ?? 1);
-
-    private async Task<ApiResult<SampleDataAnswer>> GenerateSampleDataAsync(HttpContext context)
+    private async Task<ApiResult<SampleDataAnswer>> GenerateAsync(SampleDataRequest request, ApiCaller caller, CancellationToken token)
     {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return ApiResult<SampleDataAnswer>.ProblemWritten;
-        var (days, sessionCount, seed) = ReadGenerationOptions(body);
-        if (!await body.ValidateOrWriteProblemAsync(context) || !await RequireDemoTenantAsync(context))
-            return ApiResult<SampleDataAnswer>.ProblemWritten;
-        return await RunExclusivelyAsync(context, async () =>
+        if (!IsDemoTenant(caller)) return Unavailable;
+        return await RunExclusivelyAsync(async () =>
         {
-            await sampleSessions.RemoveAllAsync(context.RequestAborted);
-            var (written, skipReasons) = await generator.GenerateHistoryAsync(seed, days, sessionCount, context.RequestAborted);
+            await sampleSessions.RemoveAllAsync(token);
+            var (written, skipReasons) = await generator.GenerateHistoryAsync(request.Seed, request.Days, request.Runs, token);
             return new SampleDataAnswer(written, [.. skipReasons]);
-        });
+        }, token);
     }
 
-    private async Task<ApiResult<DeletedSampleData>> DeleteSampleDataAsync(HttpContext context)
+    private async Task<ApiResult<DeletedSampleData>> DeleteAsync(ApiCaller caller, CancellationToken token)
     {
-        if (!await RequireDemoTenantAsync(context)) return ApiResult<DeletedSampleData>.ProblemWritten;
-        return await RunExclusivelyAsync(context, async () => new DeletedSampleData(await sampleSessions.RemoveAllAsync(context.RequestAborted)));
+        if (!IsDemoTenant(caller)) return Unavailable;
+        return await RunExclusivelyAsync(async () => new DeletedSampleData(await sampleSessions.RemoveAllAsync(token)), token);
     }
 
-    private async Task<T> RunExclusivelyAsync<T>(HttpContext context, Func<Task<T>> action)
+    private async Task<T> RunExclusivelyAsync<T>(Func<Task<T>> action, CancellationToken token)
     {
-        await _semaphore.WaitAsync(context.RequestAborted);
+        await _semaphore.WaitAsync(token);
         try
         {
             return await action();
@@ -72,14 +62,21 @@ internal sealed class SampleDataEndpoints(SampleDataGenerator generator, ISample
         }
     }
 
-    private async ValueTask<bool> RequireDemoTenantAsync(HttpContext context)
-    {
-        // Sample data belongs to the same tenant as the development identities.
-        if (settings.IsDevelopment && AuthenticatedCaller.FromContext(context).Actor.Tenant == SampleDataGenerator.Tenant) return true;
-        await ProblemResponseWriter.WriteAsync(
-            context, ApiError.NotFound, "Sample data is available only in the demo tenant of a development instance.");
-        return false;
-    }
+    // Sample data belongs to the same tenant as the development identities.
+    private bool IsDemoTenant(ApiCaller caller) => settings.IsDevelopment && caller.Tenant == SampleDataGenerator.Tenant;
+}
+
+[SchemaName("MadeUpHistory")]
+internal sealed record SampleDataRequest : IApiRequest
+{
+    [Range(1, 365), Description("Number of days of history to generate (default: 90)")]
+    public int Days { get; init; } = 90;
+
+    [Range(1, 20_000), Description("Number of runs to generate (default: 1200)")]
+    public int Runs { get; init; } = 1200;
+
+    [Range(0, int.MaxValue), Description("Random seed. Different seeds generate different data (default: 1)")]
+    public int Seed { get; init; } = 1;
 }
 
 /// <summary>The number of sample runs that were generated, and the reasons why others were left out.</summary>

@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Application.Workers;
@@ -25,28 +25,25 @@ internal sealed class DiagnosticEndpoints(
     private readonly ServerDiagnostics _server = ActivatorUtilities.CreateInstance<ServerDiagnostics>(services);
     private readonly ApproverDiagnostics _approvers = ActivatorUtilities.CreateInstance<ApproverDiagnostics>(services);
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapTypedGet(
-        "/api/v1/diagnostics",
-        RunChecksAsync,
-        new RouteDoc("Check the caller's workers and, for an admin of the admin tenant, the server")
-        {
-            ResponseExample = """{"time":"2026-01-05T09:30:00+00:00","checks":[{"name":"workers","subject":"prod","status":"ok","detail":"ready: db-1"}]}""",
-        }).RequireAuthorization(AccessPolicies.Read);
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/diagnostics", RunChecksAsync)
+        .WithSummary("Check the caller's workers and, for an admin of the admin tenant, the server")
+        .WithResponseExample("""{"time":"2026-01-05T09:30:00+00:00","checks":[{"name":"workers","subject":"prod","status":"ok","detail":"ready: db-1"}]}""")
+        .WithQuery<NoQuery>()
+        .RequireAuthorization(AccessPolicies.Read);
 
-    private async Task<ApiResult<DiagnosticReport>> RunChecksAsync(HttpContext context)
+    private async Task<ApiResult<DiagnosticReport>> RunChecksAsync(ApiCaller caller, CancellationToken token)
     {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return ApiResult<DiagnosticReport>.ProblemWritten;
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var actor = caller.Actor;
         var all = await grains.GetGrain<IWorkerDirectory>("all").ListWorkersAsync();
         var workers = all.Where(w => w is { InProcess: false, Registered: true } && w.IsAvailableToTenant(actor.Tenant) && scope.CanRead(actor, w))
             .OrderBy(w => w.WorkerId.Value, StringComparer.Ordinal).ToList();
         List<DiagnosticCheck> checks = [];
-        if (await restore.CheckAsync(context.RequestAborted) is not null)
+        if (await restore.CheckAsync(token) is not null)
             checks.Add(new("restore", DiagnosticStatus.Failed, RestoreNames.HoldProblem, RestoreNames.ConfirmCommand + "  # on the server"));
-        if (actor.HasRole(Roles.Admin) && await adminTenant.IsAdminTenantAsync(actor.Tenant, context.RequestAborted))
+        if (actor.HasRole(Roles.Admin) && await adminTenant.IsAdminTenantAsync(actor.Tenant, token))
         {
             var hiddenWorkers = all.Select(w => w.WorkerId.Value).Except(workers.Select(w => w.WorkerId.Value), StringComparer.Ordinal);
-            checks.AddRange(await _server.RunChecksAsync([.. hiddenWorkers], context.RequestAborted));
+            checks.AddRange(await _server.RunChecksAsync([.. hiddenWorkers], token));
         }
         else
         {

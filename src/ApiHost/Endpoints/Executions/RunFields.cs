@@ -1,6 +1,5 @@
 using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

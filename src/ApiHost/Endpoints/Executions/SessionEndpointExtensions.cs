@@ -10,7 +10,7 @@ internal static class SessionEndpointExtensions
 {
     public static IServiceCollection AddSessionEndpoints(this IServiceCollection services) => services
         .AddSingleton<RequestSessionResolver>()
-        .AddSingleton<ShellLineReader>().AddSingleton<CommandFolderLoader>()
+        .AddSingleton<ShellStateLoader>().AddSingleton<CommandFolderLoader>()
         .AddSingleton<SessionSnapshotReader>()
         .AddSingleton<SessionPageEndpoints>()
         .AddSingleton<CreateSessionHandler>()

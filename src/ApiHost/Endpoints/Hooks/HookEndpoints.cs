@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Endpoints.Approvals;
 using Cavra.Actors.ApiHost.Endpoints.Credentials;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hooks;
@@ -38,189 +38,129 @@ internal sealed class HookEndpoints(
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapPost("/hooks/{id}", deliveryHandler.ReceiveDeliveryAsync,
-            new RouteDoc("Deliver alerts to a webhook. Authenticate with the webhook secret or a signature")
-            {
-                Status = 202,
-                ResponseType = typeof(HookDelivery),
-                Body = RequestBodyDoc.External,
-                BodyExample = """{"alerts":[{"status":"firing","labels":{"alertname":"DiskFull"},"startsAt":"2026-01-31T12:00:00Z"}]}""",
-            }).AllowAnonymous();
+        routes.MapPost("/hooks/{id}", deliveryHandler.ReceiveDeliveryAsync)
+            .WithSummary("Deliver alerts to a webhook. Authenticate with the webhook secret or a signature")
+            .AcceptsAnyJson()
+            .WithRequestExample("""{"alerts":[{"status":"firing","labels":{"alertname":"DiskFull"},"startsAt":"2026-01-31T12:00:00Z"}]}""")
+            .WithStatus(StatusCodes.Status202Accepted).ProducesJson<HookDelivery>()
+            .AllowAnonymous();
         var group = routes.MapGroup("/api/v1/hooks").RequireAuthorization(AccessPolicies.Read);
         group.EnforceIfMatch(GetCurrentVersionAsync);
-        group.MapGet("", ListHooksAsync,
-            new RouteDoc("List webhooks") { ResponseType = typeof(Page<Hook>), QueryParameters = QueryParameterDoc.PagingParameters });
-        group.MapGet("/{id}", GetHookAsync, new RouteDoc("Get a webhook") { ResponseType = typeof(Hook) });
-        group.MapGet("/{id}/deliveries", ListDeliveriesAsync, new RouteDoc("List a webhook's deliveries and their outcomes, newest first")
-        {
-            ResponseType = typeof(Page<HookDelivery>),
-            QueryParameters = QueryParameterDoc.PagingParameters,
-        });
-        group.MapGet("/{id}/waiting", ListWaitingAlertsAsync,
-            new RouteDoc("List queued alerts in processing order. Alerts are queued when the webhook reaches its run limits")
-            {
-                ResponseType = typeof(Page<HeldBackAlert>),
-                QueryParameters = QueryParameterDoc.PagingParameters,
-            });
-        group.MapPost("/{id}/test", TestHookAsync, new RouteDoc("Test a webhook with a recorded delivery, without starting any runs")
-        {
-            ResponseType = typeof(HookTrial),
-            Body = RequestBodyDoc.External,
-            BodyExample = """{"alerts":[]}""",
-        });
-        MapAdminEndpoints(group);
+        group.MapGet("", ListAsync).WithSummary("List webhooks");
+        group.MapGet("/{id}", GetAsync).WithSummary("Get a webhook");
+        group.MapGet("/{id}/deliveries", ListDeliveriesAsync).WithSummary("List a webhook's deliveries and their outcomes, newest first");
+        group.MapGet("/{id}/waiting", ListWaitingAlertsAsync)
+            .WithSummary("List queued alerts in processing order. Alerts are queued when the webhook reaches its run limits");
+        group.MapPost("/{id}/test", TestAsync)
+            .WithSummary("Test a webhook with a recorded delivery, without starting any runs")
+            .AcceptsAnyJson().WithRequestExample("""{"alerts":[]}""");
+
+        var editors = group.MapGroup("").RequireAuthorization(AccessPolicies.EditRunbooks);
+        editors.MapPut("/{id}", PutAsync)
+            .WithSummary("Create or replace a webhook. A new webhook's secret is returned only once")
+            .WithGuard(SecureTransportGuard.Check).WithRequestExample(HookRequest.Example)
+            .ProducesErrors(ApiError.HooksFull, ApiError.InsecureTransport, ApiError.GrantWouldEnd);
+        editors.MapPost("/{id}/secret", RotateSecretAsync)
+            .WithSummary("Rotate a webhook's secret. The old secret stops working immediately")
+            .WithGuard(SecureTransportGuard.Check).AllowEmptyBody().WithRequestExample("{}")
+            .ProducesErrors(ApiError.InsecureTransport);
+        editors.MapDelete("/{id}/waiting", DiscardWaitingAlertsAsync).WithSummary("Discard all queued alerts without starting runs for them");
+        editors.MapDelete("/{id}", DeleteAsync).WithSummary("Delete a webhook and its deliveries. Its active runs continue");
     }
 
-    private void MapAdminEndpoints(IEndpointRouteBuilder group)
+    private async Task<ApiResult<Page<Hook>>> ListAsync(Query<PageQuery> query, ApiCaller caller, CancellationToken token)
     {
-        group.MapPut("/{id}", PutHookAsync, new RouteDoc("Create or replace a webhook. A new webhook's secret is returned only once")
+        var waitingCounts = await store.CountWaitingAlertsAsync(caller.Tenant, token);
+        List<Hook> readable = [];
+        foreach (var hook in hooks.GetItems(caller.Tenant).Values.Select(stored => stored.Hook))
         {
-            ResponseType = typeof(SavedHook),
-            Body = new("HookRequest", static body => HookBodyReader.Read("", body)),
-            BodyExample = HookBodyReader.BodyExample,
-            ErrorCodes = [ApiError.VersionConflict, ApiError.HooksFull, ApiError.InsecureTransport, ApiError.GrantWouldEnd],
-        }).RequireAuthorization(AccessPolicies.EditRunbooks);
-        group.MapPost("/{id}/secret", RotateSecretAsync, new RouteDoc("Rotate a webhook's secret. The old secret stops working immediately")
-        {
-            ResponseType = typeof(SavedHook),
-            Body = new("HookSecretRequest", static body => HookBodyReader.ReadSecret(body)),
-            BodyExample = "{}",
-            ErrorCodes = [ApiError.VersionConflict, ApiError.InsecureTransport],
-        }).RequireAuthorization(AccessPolicies.EditRunbooks);
-        group.MapDelete("/{id}/waiting", DiscardWaitingAlertsAsync,
-            new RouteDoc("Discard all queued alerts without starting runs for them") { ResponseType = typeof(DroppedAlerts) })
-            .RequireAuthorization(AccessPolicies.EditRunbooks);
-        group.MapDelete("/{id}", DeleteHookAsync, new RouteDoc("Delete a webhook and its deliveries. Its active runs continue")
-        {
-            ResponseType = typeof(Hook),
-            ErrorCodes = [ApiError.VersionConflict],
-        }).RequireAuthorization(AccessPolicies.EditRunbooks);
-    }
-
-    private async Task ListHooksAsync(HttpContext context)
-    {
-        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        var waitingCounts = await store.CountWaitingAlertsAsync(tenant, context.RequestAborted);
-        var readable = new List<Hook>();
-        foreach (var stored in hooks.GetItems(tenant).Values)
-        {
-            if (await environmentAuthorizer.CanReadAsync(AuthenticatedCaller.FromContext(context).Actor, stored.Hook)
-                && await triggers.CanViewAsync(AuthenticatedCaller.FromContext(context).Actor, Trigger.FromHook(stored.Hook)))
-                readable.Add(AddWaitingAlertCount(await _sealer.SealAsync(stored.Hook), waitingCounts));
+            if (await environmentAuthorizer.CanReadAsync(caller.Actor, hook) && await triggers.CanViewAsync(caller.Actor, Trigger.FromHook(hook)))
+                readable.Add(await DescribeAsync(hook, waitingCounts));
         }
 
-        await PaginationHelper.WritePageAsync(context, readable, h => h.Name);
+        return PaginationHelper.ToPage(readable, hook => hook.Name, query.Value);
     }
 
-    private async Task GetHookAsync(HttpContext context)
+    private async Task<ApiResult<Hook>> GetAsync(string id, ApiCaller caller, CancellationToken token)
     {
-        if (await FindHookOrWriteProblemAsync(context) is { } hook)
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK,
-                AddWaitingAlertCount(await _sealer.SealAsync(hook), await store.CountWaitingAlertsAsync(hook.Tenant, context.RequestAborted)));
+        var found = await FindAsync(id, caller, token);
+        if (found.Item is not { } hook) return found.Refusal!;
+        return await DescribeAsync(hook, await store.CountWaitingAlertsAsync(hook.Tenant, token));
     }
 
-    private static Hook AddWaitingAlertCount(Hook hook, IReadOnlyDictionary<string, int> waitingCounts) =>
-        hook with { Waiting = waitingCounts.GetValueOrDefault(hook.HookId) };
-
-    private async Task ListWaitingAlertsAsync(HttpContext context)
+    private async Task<ApiResult<Page<HeldBackAlert>>> ListWaitingAlertsAsync(
+        string id, Query<PageQuery> query, ApiCaller caller, CancellationToken token)
     {
-        var query = new QueryParameterReader(context);
-        var (limit, cursor) = (query.Limit, query.Cursor);
-        if (!await query.ValidateOrWriteProblemAsync() || await FindHookOrWriteProblemAsync(context) is not { } hook)
-            return;
-        await PaginationHelper.WritePageAsync(context, async () =>
+        var found = await FindAsync(id, caller, token);
+        if (found.Item is not { } hook) return found.Refusal!;
+        return await PaginationHelper.ReadPageAsync(async () =>
         {
-            var page = await store.ListWaitingAlertsAsync(hook.Tenant, hook.HookId, limit, cursor, context.RequestAborted);
+            var page = await store.ListWaitingAlertsAsync(hook.Tenant, hook.HookId, query.Value.Limit, query.Value.Cursor, token);
             return new Page<HeldBackAlert>([.. page.Items.Select(HeldBackAlert.FromWaitingAlert)], page.NextCursor);
         });
     }
 
-    private async Task DiscardWaitingAlertsAsync(HttpContext context)
+    private async Task<ApiResult<DroppedAlerts>> DiscardWaitingAlertsAsync(string id, ApiCaller caller, CancellationToken token)
     {
-        var hook = await FindHookOrWriteProblemAsync(context);
-        if (hook is null) return;
-        var discardedCount = await grains.GetGrain<IHookReceiver>(hook.HookId)
-            .DropWaitingAlertsAsync(AuthenticatedCaller.GetActorWithIpAddress(context), RequestTrace.GetOrCreate(context).TraceId);
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new DroppedAlerts(discardedCount));
+        var found = await FindAsync(id, caller, token);
+        if (found.Item is not { } hook) return found.Refusal!;
+        return new DroppedAlerts(await grains.GetGrain<IHookReceiver>(hook.HookId).DropWaitingAlertsAsync(caller.Actor, caller.TraceId));
     }
 
-    private async Task ListDeliveriesAsync(HttpContext context)
+    private async Task<ApiResult<Page<HookDelivery>>> ListDeliveriesAsync(
+        string id, Query<PageQuery> query, ApiCaller caller, CancellationToken token)
     {
-        var query = new QueryParameterReader(context);
-        var (limit, cursor) = (query.Limit, query.Cursor);
-        if (!await query.ValidateOrWriteProblemAsync() || await FindHookOrWriteProblemAsync(context) is not { } hook)
-            return;
-        await PaginationHelper.WritePageAsync(
-            context, () => store.ListDeliveriesAsync(hook.Tenant, hook.HookId, limit, cursor, context.RequestAborted));
+        var found = await FindAsync(id, caller, token);
+        if (found.Item is not { } hook) return found.Refusal!;
+        return await PaginationHelper.ReadPageAsync(
+            () => store.ListDeliveriesAsync(hook.Tenant, hook.HookId, query.Value.Limit, query.Value.Cursor, token));
     }
 
-    private async Task TestHookAsync(HttpContext context)
+    private async Task<ApiResult<HookTrial>> TestAsync(string id, ApiCaller caller, HttpContext context)
     {
-        if (await FindHookOrWriteProblemAsync(context) is { } hook) await testHandler.TestDeliveryAsync(context, hook);
+        var found = await FindAsync(id, caller, context.RequestAborted);
+        return found.Item is { } hook ? await testHandler.TestDeliveryAsync(context, hook) : found.Refusal!;
     }
 
-    private async Task PutHookAsync(HttpContext context)
+    private async Task<ApiResult<SavedHook>> PutAsync(string id, HookRequest request, RequestErrors errors, ApiCaller caller, HttpContext context)
     {
-        if (!await CredentialEndpoints.RequireSecureTransportAsync(context)) return;
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var (hook, secret, version) = HookBodyReader.Read(NamedResourceHelper.GetResourceName(context), body);
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        if (!body.HasErrors)
-            await _sealer.ValidateAsync(hook with { Tenant = actor.Tenant }, body.Fail);
-        if (!body.HasErrors)
-            hook = await HookRuleProfileValidator.CompleteRulesAsync(grains, AuthenticatedCaller.GetActorWithIpAddress(context), hook, body);
-        if (!body.HasErrors)
-            await HookRuleInputValidator.ValidateAsync(grains, AuthenticatedCaller.GetActorWithIpAddress(context), hook, body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        hook = await _sealer.SealAsync(hook with { Tenant = actor.Tenant });
-        var id = hooks.GetItems(actor.Tenant).GetValueOrDefault(hook.Name)?.Hook.HookId ?? "";
-        var edited = hook with { Owner = actor.Person, HookId = id };
-        var refusal = await triggers.CheckEditAsync(actor, edited) ?? await GrantEditGuard.CheckAsync(context, GrantHolder.FromHook(edited));
-        if (refusal is not null)
-            await ProblemResponseWriter.WriteAsync(context, refusal);
-        else
-            await WriteSavedHookAsync(context, await editor.PutHookAsync(hook, secret, NamedResourceHelper.GetAuthor(context, version)));
+        var hook = await HookValidator.ValidateAsync(grains, _sealer, caller.Actor, request.ToHook(id) with { Tenant = caller.Tenant }, errors);
+        if (errors.HasErrors) return errors.ToRefusal();
+        hook = await _sealer.SealAsync(hook);
+        var hookId = hooks.GetItems(caller.Tenant).GetValueOrDefault(id)?.Hook.HookId ?? "";
+        var edited = hook with { Owner = caller.Actor.Person, HookId = hookId };
+        var refusal = await triggers.CheckEditAsync(caller.Actor, edited) ?? await GrantEditGuard.CheckAsync(context, GrantHolder.FromHook(edited));
+        if (refusal is not null) return refusal;
+        return await AddOffersAsync(await editor.PutHookAsync(hook, request.Secret, caller.ToAuthor(request.Version)), context.RequestAborted);
     }
 
-    private async Task RotateSecretAsync(HttpContext context)
-    {
-        if (!await CredentialEndpoints.RequireSecureTransportAsync(context)) return;
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
-        if (body is null) return;
-        var secret = HookBodyReader.ReadSecret(body);
-        if (await body.ValidateOrWriteProblemAsync(context))
-            await WriteSavedHookAsync(context,
-                await editor.RotateSecretAsync(NamedResourceHelper.GetResourceName(context), secret, NamedResourceHelper.GetAuthor(context)));
-    }
+    private async Task<ApiResult<SavedHook>> RotateSecretAsync(string id, HookSecretRequest request, ApiCaller caller, CancellationToken token) =>
+        await AddOffersAsync(await editor.RotateSecretAsync(id, request.Secret, caller.ToAuthor()), token);
 
-    private async Task DeleteHookAsync(HttpContext context) =>
-        await NamedResourceHelper.WriteEditResultAsync(
-            context, await editor.RemoveHookAsync(NamedResourceHelper.GetResourceName(context), NamedResourceHelper.GetAuthor(context)), h => h.Hook);
+    private async Task<ApiResult<Hook>> DeleteAsync(string id, ApiCaller caller) =>
+        ApiResults.From(await editor.RemoveHookAsync(id, caller.ToAuthor()), stored => stored.Hook);
 
-    private async Task<Hook?> FindHookOrWriteProblemAsync(HttpContext context)
+    private async Task<EditResult<Hook>> FindAsync(string id, ApiCaller caller, CancellationToken token)
     {
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        await NamedResourceHelper.RefreshIfMissingAsync(context, hooks);
-        if (!hooks.GetItems(actor.Tenant).TryGetValue(NamedResourceHelper.GetResourceName(context), out var hook))
-            await NamedResourceHelper.WriteNotFoundAsync(context, "webhook");
-        else if (await environmentAuthorizer.CanReadAsync(actor, hook.Hook)) return hook.Hook;
-        else await environmentAuthorizer.WriteOutOfScopeProblemAsync(context, $"Webhook {hook.Name}");
-        return null;
+        // Another server may have stored it just now.
+        if (!hooks.GetItems(caller.Tenant).ContainsKey(id)) await hooks.RefreshAsync(token);
+        if (!hooks.GetItems(caller.Tenant).TryGetValue(id, out var stored)) return new(null, NamedResourceHelper.CreateNotFound("webhook"));
+        if (await environmentAuthorizer.CanReadAsync(caller.Actor, stored.Hook)) return new(stored.Hook);
+        return new(null, environmentAuthorizer.CreateOutOfScopeRefusal(caller.Actor, $"Webhook {stored.Name}"));
     }
 
     private async Task<long?> GetCurrentVersionAsync(HttpContext context)
     {
         await hooks.RefreshAsync(context.RequestAborted);
-        return hooks.GetItems(AuthenticatedCaller.FromContext(context).Actor.Tenant)
-            .GetValueOrDefault(NamedResourceHelper.GetResourceName(context))?.Hook.Version;
+        return hooks.GetItems(ApiCaller.From(context).Tenant).GetValueOrDefault(NamedResourceHelper.GetResourceName(context))?.Hook.Version;
     }
 
-    private async Task WriteSavedHookAsync(HttpContext context, EditResult<StoredHook> edit)
+    private async Task<Hook> DescribeAsync(Hook hook, IReadOnlyDictionary<string, int> waitingCounts) =>
+        await _sealer.SealAsync(hook) with { Waiting = waitingCounts.GetValueOrDefault(hook.HookId) };
+
+    private async Task<ApiResult<SavedHook>> AddOffersAsync(EditResult<StoredHook> edit, CancellationToken token)
     {
-        var offered = edit.Item?.Hook is { } hook
-            ? await offers.BuildAsync(hook.Tenant, GrantCoverage.HookPrefix + hook.Name, context.RequestAborted)
-            : [];
-        await NamedResourceHelper.WriteEditResultAsync(context, edit, h => new SavedHook(h.Hook, edit.Secret) { GrantOffers = offered });
+        var offered = edit.Item?.Hook is { } hook ? await offers.BuildAsync(hook.Tenant, GrantCoverage.HookPrefix + hook.Name, token) : [];
+        return ApiResults.From(edit, stored => new SavedHook(stored.Hook, edit.Secret) { GrantOffers = offered });
     }
 }

@@ -15,19 +15,18 @@ internal sealed class HookTestHandler(HookDeliveryHandler deliveryHandler, IGrai
 {
     private const int MaxEvaluatedAlerts = 20;
 
-    /// <summary>Responds with 200 and the predicted outcome of each alert.</summary>
-    public async Task TestDeliveryAsync(HttpContext context, Hook hook)
+    /// <summary>Returns the predicted outcome of each alert.</summary>
+    public async Task<ApiResult<HookTrial>> TestDeliveryAsync(HttpContext context, Hook hook)
     {
         if (await RequestBodyReader.ReadJsonBytesAsync(context, optional: false) is not { } body)
-            return;
+            return ApiResult<HookTrial>.ProblemWritten;
         using var document = RequestBodyReader.ParseStrictJson(body, out var problem);
         var signedAt = time.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
         var parseResult = document is null ? null : AlertParser.Parse(hook.Kind, document.RootElement, signedAt);
         if (parseResult is not { Error: null })
         {
             problem ??= $"The body is not a valid {WireNames<HookKind>.GetName(hook.Kind)} payload: {parseResult!.Error}.";
-            await ProblemResponseWriter.WriteAsync(context, ApiError.MalformedBody, problem);
-            return;
+            return Refusal.Create(ApiError.MalformedBody, problem);
         }
 
         var results = ImmutableArray.CreateBuilder<TriedAlert>();
@@ -37,7 +36,7 @@ internal sealed class HookTestHandler(HookDeliveryHandler deliveryHandler, IGrai
             results.Add(result with { Rules = deliveryHandler.ExplainRuleMatches(hook, alert) });
         }
 
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new HookTrial(parseResult.Alerts.Length, results.ToImmutable()));
+        return new HookTrial(parseResult.Alerts.Length, results.ToImmutable());
     }
 
     private async Task<TriedAlert> PredictAlertOutcomeAsync(Hook hook, RoutedAlert alert, CancellationToken cancellationToken)

@@ -1,11 +1,11 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Investigations.Requests;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.Idempotency;
-using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy.Rules;
@@ -18,82 +18,66 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 /// <summary>Runs a command that names no parent, in the investigation of its ticket or else in the caller's implicit investigation.</summary>
 internal sealed partial class AdHocCommandEndpoints
 {
-    private sealed record StandaloneRequest(CommandRequestBody Body, string? Ticket, TargetEnvironment? Environment);
+    private sealed record StandaloneRequest(RequestedCommand Body, string? Ticket, TargetEnvironment? Environment);
 
-    private void MapStandaloneRoutes(IEndpointRouteBuilder routes)
+    /// <param name="Open">The ticket's open investigation, if it has one.</param>
+    private sealed record StandalonePlan(StandaloneRequest Request, StoredInvestigation? Open, PlanRequest PlanRequest);
+
+    private void MapStandaloneRoutes(RouteGroupBuilder group)
     {
-        routes.MapPost("/api/v1/commands", StartStandaloneAsync, new RouteDoc("Run a command or runbook, and open its investigation if necessary")
-        {
-            Status = 201,
-            ResponseType = typeof(SessionView),
-            Body = new("CommandRequest", static body => ReadRequestAndSelection(body)),
-            ResponseHeaders = InvestigationHeaders,
-            BodyExample = ExampleBody,
-            ErrorCodes = [.. StartErrorCodes, ApiError.EnvironmentProfileNotDerivable],
-            SupportsIdempotencyKey = true,
-        }).RequireAuthorization(AccessPolicies.Operator);
-        routes.MapTypedPost("/api/v1/commands/preview", PreviewStandaloneAsync, new RouteDoc("Preview a command without opening an investigation")
-        {
-            Body = new("CommandPreview", static body => ReadRequestAndSelection(body)),
-            BodyExample = ExampleBody,
-            ErrorCodes =
-            [
-                ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand, ApiError.HostsInvalid,
-                ApiError.EnvironmentProfileNotDerivable, ApiError.DatabaseForbidden, ApiError.DatabaseInvalid, ApiError.TargetInvalid,
-            ],
-        }).RequireAuthorization(AccessPolicies.Operator);
+        group.MapPost("/commands", StartStandaloneAsync)
+            .WithSummary("Run a command or runbook, and open its investigation if necessary")
+            .WithIdempotencyKey().WithStatus(StatusCodes.Status201Created)
+            .WithResponseHeader(CommandStreamNames.OpenedHeader, "Present if the command opened its ticket's investigation")
+            .WithResponseHeader(CommandStreamNames.JoinedTicketsHeader,
+                "Present if 'use_joined' found several investigations and used none. Lists the newest tickets, URL-encoded and separated by commas")
+            .ProducesErrors([.. StartErrorCodes, ApiError.EnvironmentProfileNotDerivable]);
+        group.MapPost("/commands/preview", PreviewStandaloneAsync)
+            .WithSummary("Preview a command without opening an investigation")
+            .ProducesErrors(ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand, ApiError.HostsInvalid)
+            .ProducesErrors(ApiError.EnvironmentProfileNotDerivable, ApiError.DatabaseForbidden, ApiError.DatabaseInvalid, ApiError.TargetInvalid);
     }
 
-    private static StandaloneRequest ReadStandaloneRequest(JsonBody body)
+    private async Task<ApiResult<SessionView>> StartStandaloneAsync(CommandRequest body, RequestErrors errors, ApiCaller caller, HttpContext context)
     {
-        var request = ReadRequest(body);
-        if (request.BlockId is not null) body.Fail("block", "is allowed only in POST /api/v1/investigations/{id}/commands");
-        return new(
-            request,
-            PlanRequestReader.ReadTicket(body, "The ticket whose investigation records the command (default: your own implicit investigation)"),
-            PlanRequestReader.ReadEnvironment(body, null));
-    }
-
-    private async Task StartStandaloneAsync(HttpContext context)
-    {
-        var author = NamedResourceHelper.GetAuthor(context);
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context, maxBytes: MaxBodyBytes);
-        if (body is null) return;
-        var (request, usesJoined) = ReadRequestAndSelection(body);
-        var key = IdempotencyKeyReader.ReadFromRequest(context, body, request.Body.IdempotencyKeyValue);
-        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request.Body)) return;
-        if (usesJoined && request.Ticket is null) request = await SelectJoinedOrWriteProblemAsync(context, author.Actor, request);
-        if (request is null) return;
-        var open = request.Ticket is null ? null : await store.FindOpenByTicketAsync(author.Actor.Tenant, request.Ticket, context.RequestAborted);
-        var planRequest = open is null
-            ? await AddStoredDataOrWriteProblemAsync(context, CreateStandalonePlanRequest(context, author.Actor, request))
-            : await JoinOrWriteProblemAsync(context, author.Actor, open, request);
-        if (planRequest is null) return;
+        var prepared = await PrepareStandaloneAsync(body, errors, caller.Actor, isPreview: false, context);
+        if (prepared.Item is not var (request, open, planRequest)) return prepared.Refusal!;
         var startRequest = new SessionStartRequest(planRequest)
         {
-            Origin = request.Body.CreateOrigin(author.Actor),
-            OpenInvestigation = plan => OpenInvestigationAsync(context, author, request, open, plan.Environment),
+            Origin = request.Body.CreateOrigin(caller.Actor),
+            OpenInvestigation = plan => OpenInvestigationAsync(context, caller.ToAuthor(), request, open, plan.Environment),
         };
-        var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), "POST /api/v1/commands");
-        if ((await createEndpoints.StartOrReplayAsync(context, startRequest, mark)).Body is { } view) await streamer.WriteAsync(context, view);
+        var result = await createEndpoints.StartOrReplayAsync(context, startRequest, caller.Idempotency);
+        if (result.Body is not { } view) return result;
+        await streamer.WriteAsync(context, view);
+        return ApiResult<SessionView>.ProblemWritten;
     }
 
-    private async Task<ApiResult<PreviewSheet>> PreviewStandaloneAsync(HttpContext context)
+    private async Task<ApiResult<PreviewSheet>> PreviewStandaloneAsync(
+        CommandPreview body, RequestErrors errors, ApiCaller caller, HttpContext context)
     {
-        var actor = NamedResourceHelper.GetAuthor(context).Actor;
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context, maxBytes: MaxBodyBytes);
-        if (body is null) return ApiResult<PreviewSheet>.ProblemWritten;
-        var (request, usesJoined) = ReadRequestAndSelection(body);
-        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfUnsafeAsync(context, request.Body, isPreview: true))
-            return ApiResult<PreviewSheet>.ProblemWritten;
-        if (usesJoined && request.Ticket is null) request = await SelectJoinedOrWriteProblemAsync(context, actor, request);
-        if (request is null) return ApiResult<PreviewSheet>.ProblemWritten;
+        var prepared = await PrepareStandaloneAsync(body, errors, caller.Actor, isPreview: true, context);
+        if (prepared.Item is not { } plan) return prepared.Refusal!;
+        return await previewEndpoints.BuildPreviewAsync(context, plan.PlanRequest, requireReadOnly: false);
+    }
+
+    private async Task<EditResult<StandalonePlan>> PrepareStandaloneAsync(
+        CommandRequest body, FieldErrors errors, Actor actor, bool isPreview, HttpContext context)
+    {
+        var request = new StandaloneRequest(body.Combine(errors), body.TicketId, body.Environment);
+        if (await CheckAsync(request.Body, errors, isPreview, context) is { } refusal) return new(null, refusal);
+        if (body.UseJoined && request.Ticket is null)
+        {
+            var selected = await SelectJoinedAsync(context, actor, request);
+            if (selected.Item is null) return new(null, selected.Refusal);
+            request = selected.Item;
+        }
+
         var open = request.Ticket is null ? null : await store.FindOpenByTicketAsync(actor.Tenant, request.Ticket, context.RequestAborted);
-        var planRequest = open is null
-            ? await AddStoredDataOrWriteProblemAsync(context, CreateStandalonePlanRequest(context, actor, request))
-            : await JoinOrWriteProblemAsync(context, actor, open, request);
-        if (planRequest is null) return ApiResult<PreviewSheet>.ProblemWritten;
-        return await previewEndpoints.BuildPreviewAsync(context, planRequest, requireReadOnly: false);
+        var planned = open is null
+            ? await AddStoredDataAsync(context, CreateStandalonePlanRequest(context, actor, request))
+            : await JoinAsync(context, actor, open, request);
+        return planned.Item is null ? new(null, planned.Refusal) : new(new(request, open, planned.Item));
     }
 
     private static PlanRequest CreateStandalonePlanRequest(HttpContext context, Actor actor, StandaloneRequest request)
@@ -118,16 +102,14 @@ internal sealed partial class AdHocCommandEndpoints
         };
     }
 
-    private async ValueTask<PlanRequest?> JoinOrWriteProblemAsync(
-        HttpContext context, Actor actor, StoredInvestigation open, StandaloneRequest request)
+    private async ValueTask<EditResult<PlanRequest>> JoinAsync(HttpContext context, Actor actor, StoredInvestigation open, StandaloneRequest request)
     {
         var refusal = service.CheckScope(actor, open.Investigation.EnvironmentProfile);
         var environment = InvestigationService.GetEnvironment(open.Investigation);
         if (request.Environment is not null && request.Environment != environment)
             refusal ??= FieldRefusalFactory.Create("environment", $"the open investigation for {request.Ticket} is in {environment.ToWireName()}");
-        if (refusal is null) return await BuildPlanRequestOrWriteProblemAsync(context, actor, ToParent(open), request.Body, isPreview: false);
-        await ProblemResponseWriter.WriteAsync(context, refusal);
-        return null;
+        if (refusal is not null) return new(null, refusal);
+        return await BuildPlanRequestAsync(context, actor, ToParent(open), request.Body, isPreview: false);
     }
 
     private async Task<EditResult<Investigation>> OpenInvestigationAsync(

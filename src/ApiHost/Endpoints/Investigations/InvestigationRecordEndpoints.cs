@@ -1,11 +1,14 @@
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Evidence;
+using Cavra.Actors.ApiHost.Endpoints.Investigations.Requests;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Application.Investigations;
+using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Comments;
+using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -17,102 +20,79 @@ internal sealed class InvestigationRecordEndpoints(
     InvestigationRouteResolver resolver, InvestigationRunFinder finder, TimelineWriter timelines, ISessionCommentStore comments,
     EvidenceReportEndpoints evidence, EvidenceReportBuilder reports, EnvironmentAuthorizer environments, TimeProvider time)
 {
-    private static readonly QueryParameterDoc TicketParameter = new("ticket_id", "The ticket ID", true);
+    private const string RunCountDescription = "The number of runs in the archive, if it is known in advance";
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/investigations").RequireAuthorization(AccessPolicies.Read);
-        group.MapGet("/{id}/evidence", DownloadEvidenceAsync, new RouteDoc("Download signed evidence for the runs of an investigation's ticket")
-        {
-            ResponseMediaType = "application/zip",
-            ResponseHeaders = [EvidenceReportEndpoints.RunCountHeader],
-        }).RequireAuthorization(AccessPolicies.ExportEvidence);
-        group.MapTypedGet("/{id}/runs", ListRunsAsync, new RouteDoc(
-            "List the commands, runbooks and undos of an investigation's ticket, newest first, without steps and without Cavra's own probes")
-        {
-            QueryParameters = QueryParameterDoc.PagingParameters,
-        });
-        group.MapGet("/{id}/timeline", GetTimelineAsync, new RouteDoc("Export an investigation's timeline as Markdown, without private content")
-        {
-            ResponseMediaType = "text/markdown",
-        });
-        MapTicketRoutes(routes.MapGroup("/api/v1/tickets").RequireAuthorization(AccessPolicies.Read));
+        var investigation = routes.MapGroup("/api/v1/investigations/{id}").RequireAuthorization(AccessPolicies.Read);
+        investigation.MapGet("/evidence", async (string id, Query<NoQuery> _, HttpContext context) =>
+                await DownloadEvidenceAsync(await FindInvestigationAsync(id, context), context))
+            .WithSummary("Download signed evidence for the runs of an investigation's ticket")
+            .ProducesContent("application/zip").WithResponseHeader(ArchiveProgressCounter.RunCountHeader, RunCountDescription, isInteger: true)
+            .RequireAuthorization(AccessPolicies.ExportEvidence);
+        investigation.MapGet("/runs", async (string id, Query<PageQuery> query, HttpContext context) =>
+                await ListRunsAsync(await FindInvestigationAsync(id, context), query.Value, context))
+            .WithSummary("List the commands, runbooks and undos of an investigation's ticket, newest first, without steps and without Cavra's own probes");
+        investigation.MapGet("/timeline", async (string id, Query<NoQuery> _, HttpContext context) =>
+                await GetTimelineAsync(await FindInvestigationAsync(id, context), context))
+            .WithSummary("Export an investigation's timeline as Markdown, without private content")
+            .ProducesContent("text/markdown");
+
+        var ticket = routes.MapGroup("/api/v1/tickets").RequireAuthorization(AccessPolicies.Read);
+        ticket.MapGet("/evidence", async (Query<TicketQuery> query, HttpContext context) =>
+                await DownloadEvidenceAsync(await FindTicketAsync(query.Value.TicketId, context), context))
+            .WithSummary("Download signed evidence for a ticket's runs in all environments")
+            .ProducesContent("application/zip").WithResponseHeader(ArchiveProgressCounter.RunCountHeader, RunCountDescription, isInteger: true)
+            .RequireAuthorization(AccessPolicies.ExportEvidence);
+        ticket.MapGet("/runs", async (Query<TicketPageQuery> query, HttpContext context) =>
+                await ListRunsAsync(await FindTicketAsync(query.Value.TicketId, context), query.Value, context))
+            .WithSummary("List a ticket's commands, runbooks and undos in all environments, newest first, without steps and without Cavra's own probes");
+        ticket.MapGet("/timeline", async (Query<TicketQuery> query, HttpContext context) =>
+                await GetTimelineAsync(await FindTicketAsync(query.Value.TicketId, context), context))
+            .WithSummary("Export the timeline of a ticket's runs as Markdown, without private content")
+            .ProducesContent("text/markdown");
     }
 
-    private void MapTicketRoutes(IEndpointRouteBuilder group)
+    private async Task<EditResult<TicketRecord>> FindInvestigationAsync(string id, HttpContext context)
     {
-        group.MapGet("/evidence", DownloadEvidenceAsync, new RouteDoc("Download signed evidence for a ticket's runs in all environments")
-        {
-            ResponseMediaType = "application/zip",
-            ResponseHeaders = [EvidenceReportEndpoints.RunCountHeader],
-            QueryParameters = [TicketParameter],
-        }).RequireAuthorization(AccessPolicies.ExportEvidence);
-        group.MapTypedGet("/runs", ListRunsAsync, new RouteDoc(
-            "List a ticket's commands, runbooks and undos in all environments, newest first, without steps and without Cavra's own probes")
-        {
-            QueryParameters = [TicketParameter, .. QueryParameterDoc.PagingParameters],
-        });
-        group.MapGet("/timeline", GetTimelineAsync, new RouteDoc("Export the timeline of a ticket's runs as Markdown, without private content")
-        {
-            ResponseMediaType = "text/markdown",
-            QueryParameters = [TicketParameter],
-        });
+        var found = await resolver.FindAsync(id, context);
+        return found.Item is { } stored ? new(TicketRecord.ForInvestigation(stored.Investigation)) : new(null, found.Refusal);
     }
 
-    /// <summary>Finds the investigation in the path, or else the ticket in the query.</summary>
-    private async Task<TicketRecord?> FindOrWriteProblemAsync(HttpContext context, QueryParameterReader query)
+    private async Task<EditResult<TicketRecord>> FindTicketAsync(string ticket, HttpContext context)
     {
-        if (context.Request.RouteValues.ContainsKey("id"))
-        {
-            if (!await query.ValidateOrWriteProblemAsync()) return null;
-            return await resolver.FindOrWriteProblemAsync(context) is { } stored ? TicketRecord.ForInvestigation(stored.Investigation) : null;
-        }
-
-        var ticket = query.ReadText("ticket_id");
-        if (ticket is null) query.Fail<string>("ticket_id", "is required");
-        if (!await query.ValidateOrWriteProblemAsync()) return null;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
-        if (environments.IsLimited(actor))
-        {
-            await environments.WriteOutOfScopeProblemAsync(context, "The record of a whole ticket");
-            return null;
-        }
-
-        var found = await finder.FindTicketAsync(actor, ticket!, context.RequestAborted);
-        if (found is null) await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The ticket has no runs.");
-        return found;
+        if (environments.IsLimited(actor)) return new(null, environments.CreateOutOfScopeRefusal(actor, "The record of a whole ticket"));
+        var found = await finder.FindTicketAsync(actor, ticket, context.RequestAborted);
+        return found is null ? EditResult<TicketRecord>.FromRefusal(ApiError.NotFound, "The ticket has no runs.") : new(found);
     }
 
-    private async Task<ApiResult<Page<SessionView>>> ListRunsAsync(HttpContext context)
+    private async Task<ApiResult<Page<SessionView>>> ListRunsAsync(EditResult<TicketRecord> found, PageQuery query, HttpContext context)
     {
-        var query = new QueryParameterReader(context);
-        var limit = query.Limit;
-        var cursor = query.Cursor;
-        if (await FindOrWriteProblemAsync(context, query) is not { } ticket)
-            return ApiResult<Page<SessionView>>.ProblemWritten;
-
+        if (found.Item is not { } ticket) return found.Refusal!;
         var actor = AuthenticatedCaller.FromContext(context).Actor;
-        return await PaginationHelper.ReadPageAsync(context, async () =>
+        return await PaginationHelper.ReadPageAsync(async () =>
         {
             var filter = await finder.CreateFilterAsync(actor.Tenant, ticket, context.RequestAborted);
-            var page = await finder.ListAsync(actor, filter with { Limit = limit, Cursor = cursor }, context.RequestAborted);
+            var page = await finder.ListAsync(actor, filter with { Limit = query.Limit, Cursor = query.Cursor }, context.RequestAborted);
             return page with { Items = [.. page.Items.Select(run => run with { Progress = run.Progress?.ToBrief() })] };
         });
     }
 
-    private async Task GetTimelineAsync(HttpContext context)
+    private async Task<IResult> GetTimelineAsync(EditResult<TicketRecord> found, HttpContext context)
     {
-        if (await FindOrWriteProblemAsync(context, new(context)) is not { } ticket)
-            return;
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        var markdown = await timelines.BuildMarkdownAsync(actor, ticket, context.RequestAborted);
-        await ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, "text/markdown; charset=utf-8", Encoding.UTF8.GetBytes(markdown));
+        if (found.Item is not { } ticket) return found.Refusal!.ToResult();
+        var markdown = await timelines.BuildMarkdownAsync(AuthenticatedCaller.FromContext(context).Actor, ticket, context.RequestAborted);
+        return TypedResults.Text(markdown, "text/markdown; charset=utf-8");
     }
 
-    private async Task DownloadEvidenceAsync(HttpContext context)
+    private async Task DownloadEvidenceAsync(EditResult<TicketRecord> found, HttpContext context)
     {
-        if (await FindOrWriteProblemAsync(context, new(context)) is not { } ticket)
+        if (found.Item is not { } ticket)
+        {
+            await ProblemResponseWriter.WriteAsync(context, found.Refusal!);
             return;
+        }
 
         var actor = AuthenticatedCaller.FromContext(context).Actor;
         var now = time.GetUtcNow();

@@ -1,7 +1,7 @@
 using Cavra.Actors.ApiHost.Endpoints.Teams;
-using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Investigations;
+using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Wire;
 
@@ -15,36 +15,23 @@ internal sealed class InvestigationRouteResolver(IInvestigationStore investigati
 {
     public static readonly Refusal NotFound = Refusal.Create(ApiError.NotFound, "The investigation was not found.");
 
-    /// <summary>
-    /// Returns the investigation. If it does not exist or the caller cannot access it, writes an error response and returns null.
-    /// </summary>
-    public async ValueTask<StoredInvestigation?> FindOrWriteProblemAsync(HttpContext context)
+    /// <summary>Returns the investigation, or a refusal if it does not exist or the caller cannot access it.</summary>
+    public async ValueTask<EditResult<StoredInvestigation>> FindAsync(string id, HttpContext context)
     {
         var actor = AuthenticatedCaller.FromContext(context).Actor;
-        var isValidId = long.TryParse(
-            context.Request.RouteValues["id"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id > 0;
-        if (!isValidId || await investigations.FindByIdAsync(actor.Tenant, new(id), context.RequestAborted) is not { } stored)
-        {
-            await ProblemResponseWriter.WriteAsync(context, NotFound);
-            return null;
-        }
-
+        var isValidId = long.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0;
+        if (!isValidId || await investigations.FindByIdAsync(actor.Tenant, new(number), context.RequestAborted) is not { } stored)
+            return new(null, NotFound);
         if (context.Features.Get<InvestigationGuest>() is not null)
             stored = stored with { Investigation = stored.Investigation.WithoutNotes(), Notebook = new() };
-        var refusal = service.CheckScope(actor, stored.Investigation.EnvironmentProfile);
-        if (refusal is null) return stored;
-        await ProblemResponseWriter.WriteAsync(context, refusal);
-        return null;
+        return service.CheckScope(actor, stored.Investigation.EnvironmentProfile) is { } refusal ? new(null, refusal) : new(stored);
     }
 
-    /// <summary>Returns the investigation if it is accessible and still open. Otherwise, writes an error response and returns null.</summary>
-    public async ValueTask<StoredInvestigation?> FindOpenOrWriteProblemAsync(HttpContext context)
+    /// <summary>Returns the investigation if it is accessible and still open, or else a refusal.</summary>
+    public async ValueTask<EditResult<StoredInvestigation>> FindOpenAsync(string id, HttpContext context)
     {
-        var stored = await FindOrWriteProblemAsync(context);
-        if (stored is null) return null;
-        var refusal = InvestigationService.RefuseIfClosed(stored.Investigation);
-        if (refusal is null) return stored;
-        await ProblemResponseWriter.WriteAsync(context, refusal);
-        return null;
+        var found = await FindAsync(id, context);
+        if (found.Item is not { } stored) return found;
+        return InvestigationService.RefuseIfClosed(stored.Investigation) is { } refusal ? new(null, refusal) : found;
     }
 }

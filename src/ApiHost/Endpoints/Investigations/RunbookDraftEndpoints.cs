@@ -1,6 +1,5 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Investigations;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
@@ -11,20 +10,15 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 /// </summary>
 internal sealed class RunbookDraftEndpoints(InvestigationRouteResolver resolver, RunbookDraftWriter writer)
 {
-    public void Map(IEndpointRouteBuilder routes) => routes
-        .MapGroup("/api/v1/investigations/{id}/draft")
-        .RequireAuthorization(AccessPolicies.Read)
-        .MapGet("", GetRunbookDraftAsync, new RouteDoc(
-            $"Generate a draft Markdown runbook from up to {RunbookDraftWriter.MaxCommands} of the most recent successful commands")
-        {
-            ResponseMediaType = "text/markdown",
-        });
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/investigations/{id}/draft", GetDraftAsync)
+        .WithSummary($"Generate a draft Markdown runbook from up to {RunbookDraftWriter.MaxCommands} of the most recent successful commands")
+        .ProducesContent("text/markdown")
+        .RequireAuthorization(AccessPolicies.Read);
 
-    private async Task GetRunbookDraftAsync(HttpContext context)
+    private async Task<IResult> GetDraftAsync(string id, ApiCaller caller, HttpContext context)
     {
-        if (await resolver.FindOrWriteProblemAsync(context) is not { } stored)
-            return;
-        var markdown = await writer.BuildMarkdownDraftAsync(AuthenticatedCaller.FromContext(context).Actor, stored, context.RequestAborted);
-        await ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, "text/markdown; charset=utf-8", Encoding.UTF8.GetBytes(markdown));
+        var found = await resolver.FindAsync(id, context);
+        if (found.Item is not { } stored) return found.Refusal!.ToResult();
+        return TypedResults.Text(await writer.BuildMarkdownDraftAsync(caller.Actor, stored, context.RequestAborted), "text/markdown; charset=utf-8");
     }
 }

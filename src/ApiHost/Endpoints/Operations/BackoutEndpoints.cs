@@ -1,10 +1,11 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Operations;
-using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 
@@ -14,54 +15,33 @@ namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 /// </summary>
 internal sealed class BackoutEndpoints(BackoutService service, IdempotentRequestExecutor requests, AdminTenantAuthorizer adminTenant)
 {
-    public void Map(IEndpointRouteBuilder routes) =>
-        routes
-            .MapGroup("/api/v1/admin")
-            .RequireAuthorization(AccessPolicies.Admin)
-            .MapPost(
-                "/backout",
-                BackOutOrchestrationAsync,
-                new RouteDoc("Send new runs to the server's built-in worker instead of standalone workers. Active runs are either cancelled or allowed to finish")
-                {
-                    Body = new("BackoutRequest", static body => ReadBackoutRequest(body)),
-                    BodyExample = """{"reason":"faulty worker release"}""",
-                    ResponseType = typeof(BackoutAnswer),
-                    ResponseExample = """{"cancelled":3,"draining_workers":2,"drained_queue":1}""",
-                    SupportsIdempotencyKey = true,
-                }
-            );
+    public void Map(IEndpointRouteBuilder routes) => routes.MapPost("/api/v1/admin/backout", BackOutAsync)
+        .WithSummary("Send new runs to the server's built-in worker instead of standalone workers. Active runs are either cancelled or allowed to finish")
+        .WithRequestExample("""{"reason":"faulty worker release"}""").WithIdempotencyKey()
+        .WithResponseExample("""{"cancelled":3,"draining_workers":2,"drained_queue":1}""")
+        .RequireAuthorization(AccessPolicies.Admin);
 
-    private async Task BackOutOrchestrationAsync(HttpContext context)
-    {
-        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var key = IdempotencyKeyReader.ReadFromRequest(context, body);
-        var (reason, mode) = ReadBackoutRequest(body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), "POST /api/v1/admin/backout");
-        await requests.ExecuteOrReplayAsync(context, actor.Tenant, mark, checkStoreFirst: true, async _ =>
+    private Task<ApiResult<BackoutAnswer>> BackOutAsync(BackoutRequest request, ApiCaller caller, HttpContext context) =>
+        requests.ExecuteAsync<BackoutAnswer>(context, async () =>
         {
-            var drainShared = await adminTenant.IsAdminTenantAsync(actor.Tenant, context.RequestAborted);
-            var warning = await service.FindFallbackProblemAsync(actor.Tenant);
-            var outcome = mode == "check" ? new(new(0, 0, 0)) : await service.BackOutAsync(
-                NamedResourceHelper.GetAuthor(context), reason, cancelRunning: mode == "cancel", drainShared, context.RequestAborted);
-            if (outcome.Item is not var (cancelled, workers, queued))
-            {
-                await ProblemResponseWriter.WriteAsync(context, outcome.Refusal!);
-                return true;
-            }
-
-            var response = ApiResponseWriter.SerializeToUtf8Bytes(new BackoutAnswer(cancelled, workers, queued) { Warning = warning });
-            await requests.StoreAndWriteResponseAsync(context, actor.Tenant, mark, StatusCodes.Status200OK, response);
-            return true;
+            var drainShared = await adminTenant.IsAdminTenantAsync(caller.Tenant, context.RequestAborted);
+            var warning = await service.FindFallbackProblemAsync(caller.Tenant);
+            if (request.Mode == "check") return new BackoutAnswer(0, 0, 0) { Warning = warning };
+            var outcome = await service.BackOutAsync(
+                caller.ToAuthor(), request.Reason, cancelRunning: request.Mode == "cancel", drainShared, context.RequestAborted);
+            if (outcome.Item is not var (cancelled, workers, queued)) return outcome.Refusal!;
+            return new BackoutAnswer(cancelled, workers, queued) { Warning = warning };
         });
-    }
+}
 
-    private static (string Reason, string Mode) ReadBackoutRequest(JsonBody body) => (
-        body.ReadMaskedString("reason", "The reason", 2000, required: true) ?? "",
-        body.ReadChoice("mode", "'cancel' stops active runs, 'drain' lets them finish, and 'check' changes nothing (default: cancel)",
-            "cancel", "drain", "check") ?? "cancel");
+internal sealed record BackoutRequest : IApiRequest
+{
+    [Required, Masked(2000), Description("The reason")]
+    public string Reason { get; init; } = "";
+
+    [AllowedValues("cancel", "drain", "check")]
+    [Description("'cancel' stops active runs, 'drain' lets them finish, and 'check' changes nothing (default: cancel)")]
+    public string Mode { get; init; } = "cancel";
 }
 
 /// <summary>How many runs were cancelled, workers are draining and runs were removed from the queue.</summary>

@@ -1,6 +1,8 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 
@@ -11,50 +13,35 @@ internal sealed class FeatureFlagEndpoints(IGrainFactory grains, AdminTenantAuth
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/feature-flags").RequireAuthorization(AccessPolicies.Read);
-        group.MapGet("", ListFeatureFlagsAsync, new RouteDoc("List the tenant's effective feature flags")
-        {
-            ResponseType = typeof(Page<FeatureFlagView>),
-            QueryParameters = QueryParameterDoc.PagingParameters
-        });
-        group
-            .MapPut(
-                "/{name}",
-                SetFeatureFlagAsync,
-                new RouteDoc("Set a feature flag for one tenant or all tenants")
-                {
-                    ResponseType = typeof(FeatureFlagView),
-                    Body = new("FlagRequest", static body => ReadFlagRequest(body)),
-                    BodyExample = """{"enabled":false,"scope":"tenant","reason":"worker pool under repair"}""",
-                }
-            )
+        group.MapGet("", ListAsync).WithSummary("List the tenant's effective feature flags");
+        group.MapPut("/{name}", SetAsync)
+            .WithSummary("Set a feature flag for one tenant or all tenants")
+            .WithRequestExample("""{"enabled":false,"scope":"tenant","reason":"worker pool under repair"}""")
             .RequireAuthorization(AccessPolicies.Admin);
     }
 
-    private async Task ListFeatureFlagsAsync(HttpContext context) =>
-        await PaginationHelper.WritePageAsync(
-            context, await grains.GetGrain<IFeatureFlags>("all").ListFlagsAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant), f => f.Name);
+    private async Task<ApiResult<Page<FeatureFlagView>>> ListAsync(Query<PageQuery> query, ApiCaller caller) =>
+        PaginationHelper.ToPage(await grains.GetGrain<IFeatureFlags>("all").ListFlagsAsync(caller.Tenant), flag => flag.Name, query.Value);
 
-    private async Task SetFeatureFlagAsync(HttpContext context)
+    private async Task<ApiResult<FeatureFlagView>> SetAsync(string name, FlagRequest request, ApiCaller caller, CancellationToken token)
     {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var (enabled, scope, reason) = ReadFlagRequest(body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        if (scope == "global" && await adminTenant.RejectOtherTenantAsync(context, "A global flag", "For your tenant only, use the scope 'tenant'."))
-            return;
-        var name = context.Request.RouteValues["name"] as string ?? "";
-        var reply = await grains
-            .GetGrain<IFeatureFlags>("all")
-            .SetFlagAsync(AuthenticatedCaller.GetActorWithIpAddress(context), name, enabled!.Value, scope == "global", reason,
-                RequestTrace.GetOrCreate(context).TraceId);
-        if (reply.Refusal is { } refusal)
-            await ProblemResponseWriter.WriteAsync(context, refusal);
-        else
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, reply.Flag!);
+        const string Alternative = "For your tenant only, use the scope 'tenant'.";
+        var isGlobal = request.Scope == "global";
+        if (isGlobal && await adminTenant.CheckAsync(caller.Tenant, "A global flag", Alternative, token) is { } forbidden) return forbidden;
+        var flags = grains.GetGrain<IFeatureFlags>("all");
+        var reply = await flags.SetFlagAsync(caller.Actor, name, request.Enabled, isGlobal, request.Reason, caller.TraceId);
+        return reply.Refusal is { } refusal ? refusal : reply.Flag!;
     }
+}
 
-    private static (bool? Enabled, string? Scope, string Reason) ReadFlagRequest(JsonBody body) => (
-        body.Flag("enabled", "Whether the flag is enabled", required: true),
-        body.ReadChoice("scope", "The scope of the change (default: tenant)", "global", "tenant"),
-        body.ReadMaskedString("reason", "The reason", 2000) ?? "");
+internal sealed record FlagRequest : IApiRequest
+{
+    [Required, Description("Whether the flag is enabled")]
+    public bool Enabled { get; init; }
+
+    [AllowedValues("global", "tenant"), Description("The scope of the change (default: tenant)")]
+    public string? Scope { get; init; }
+
+    [Masked(2000), Description("The reason")]
+    public string Reason { get; init; } = "";
 }

@@ -1,6 +1,8 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Retention;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
@@ -18,66 +20,51 @@ internal sealed class RetentionEndpoints(IRetentionStore store, RetentionService
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/retention").RequireAuthorization(AccessPolicies.AdminOrAuditor);
-        group.MapGet("", GetRetentionStatusAsync,
-            new RouteDoc("Get the retention settings and cleanup progress") { ResponseType = typeof(RetentionStatusView) });
-        group.MapGet("/plan", PreviewRetentionSweepAsync,
-            new RouteDoc("Preview what the next retention cleanup would delete") { ResponseType = typeof(Page<RetentionPlanView>) });
-        group.MapGet("/holds", ListLegalHoldsAsync,
-            new RouteDoc("List legal holds") { ResponseType = typeof(Page<RetentionHold>), QueryParameters = QueryParameterDoc.PagingParameters });
-        group.MapPost("/holds", PlaceLegalHoldAsync, new RouteDoc("Place a legal hold on a run or on all runs for a ticket")
-        {
-            Status = 201,
-            ResponseType = typeof(RetentionHold),
-            Body = new("HoldRequest", static body => ReadHoldRequest(body)),
-            BodyExample = """{"ticket":"INC-4711","reason":"litigation hold 2026-14"}""",
-            ErrorCodes = [ApiError.AlreadyHeld],
-        }).RequireAuthorization(AccessPolicies.Admin);
-        group.MapDelete("/holds/{id}", ReleaseLegalHoldAsync,
-            new RouteDoc("Release a legal hold. The ID has the form run:7 or ticket:INC-4711") { ResponseType = typeof(RetentionHold) })
+        group.MapGet("", GetStatusAsync).WithSummary("Get the retention settings and cleanup progress").WithQuery<NoQuery>();
+        group.MapGet("/plan", PreviewSweepAsync).WithSummary("Preview what the next retention cleanup would delete").WithQuery<NoQuery>();
+        group.MapGet("/holds", ListHoldsAsync).WithSummary("List legal holds");
+        group.MapPost("/holds", PlaceHoldAsync)
+            .WithSummary("Place a legal hold on a run or on all runs for a ticket")
+            .WithRequestExample("""{"ticket":"INC-4711","reason":"litigation hold 2026-14"}""")
+            .WithStatus(StatusCodes.Status201Created).ProducesErrors(ApiError.AlreadyHeld)
+            .RequireAuthorization(AccessPolicies.Admin);
+        group.MapDelete("/holds/{id}", ReleaseHoldAsync)
+            .WithSummary("Release a legal hold. The ID has the form run:7 or ticket:INC-4711")
             .RequireAuthorization(AccessPolicies.Admin);
     }
 
-    private async Task GetRetentionStatusAsync(HttpContext context)
-    {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return;
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK,
-            await service.GetStatusAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, context.RequestAborted));
-    }
+    private async Task<ApiResult<RetentionStatusView>> GetStatusAsync(ApiCaller caller, CancellationToken token) =>
+        await service.GetStatusAsync(caller.Tenant, token);
 
-    private async Task PreviewRetentionSweepAsync(HttpContext context)
-    {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return;
-        var plans = await service.PlanSweepAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, context.RequestAborted);
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new Page<RetentionPlanView>(plans, null));
-    }
+    private async Task<ApiResult<Page<RetentionPlanView>>> PreviewSweepAsync(ApiCaller caller, CancellationToken token) =>
+        new Page<RetentionPlanView>(await service.PlanSweepAsync(caller.Tenant, token), null);
 
-    private async Task ListLegalHoldsAsync(HttpContext context) =>
-        await PaginationHelper.WritePageAsync(context, await store.ListLegalHoldsAsync(
-            AuthenticatedCaller.FromContext(context).Actor.Tenant, context.RequestAborted), RetentionService.GetHoldId);
+    private async Task<ApiResult<Page<RetentionHold>>> ListHoldsAsync(Query<PageQuery> query, ApiCaller caller, CancellationToken token) =>
+        PaginationHelper.ToPage(await store.ListLegalHoldsAsync(caller.Tenant, token), RetentionService.GetHoldId, query.Value);
 
-    private async Task PlaceLegalHoldAsync(HttpContext context)
-    {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var (sessionId, ticketId, reason) = ReadHoldRequest(body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        await NamedResourceHelper.WriteEditResultAsync(
-            context, await service.PlaceHoldAsync(NamedResourceHelper.GetAuthor(context), sessionId, ticketId, reason, context.RequestAborted));
-    }
+    private async Task<ApiResult<RetentionHold>> PlaceHoldAsync(HoldRequest request, ApiCaller caller, CancellationToken token) =>
+        ApiResults.From(await service.PlaceHoldAsync(caller.ToAuthor(), request.Run, request.Ticket, request.Reason, token));
 
-    private static (int? Run, string? Ticket, string Reason) ReadHoldRequest(JsonBody body)
+    private async Task<ApiResult<RetentionHold>> ReleaseHoldAsync(string id, ApiCaller caller, CancellationToken token) =>
+        ApiResults.From(await service.LiftHoldAsync(caller.ToAuthor(), id, token));
+}
+
+internal sealed record HoldRequest : IApiRequest, IValidatableObject
+{
+    [Range(1, int.MaxValue), Description("The run ID")]
+    public int? Run { get; init; }
+
+    [Name(200), Description("The ticket ID. Specify either run or ticket")]
+    public string? Ticket { get; init; }
+
+    [Required, Masked(2000), Description("The reason")]
+    public string Reason { get; init; } = "";
+
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        var (sessionId, ticketId) = (body.ReadInt32("run", "The run ID", 1, int.MaxValue), body.ReadName("ticket",
-            "The ticket ID. Specify either run or ticket", 200));
-        var reason = body.ReadMaskedString("reason", "The reason", 2000, required: true) ?? "";
-        if (sessionId is null == ticketId is null) body.Fail("run", "specify either run or ticket");
+        if (Run is null == Ticket is null) yield return new("specify either run or ticket", ["run"]);
         // The CLI refuses such a path, because a proxy could resolve it to another hold.
-        if (ticketId is not null && UrlDotSegmentDetector.FindDotSegment($"http://server/ticket:{Uri.EscapeDataString(ticketId)}") is not null)
-            body.Fail("ticket", "must not have . or .. as a path segment; place a hold on each of its runs instead");
-        return (sessionId, ticketId, reason);
+        if (Ticket is not null && UrlDotSegmentDetector.FindDotSegment($"http://server/ticket:{Uri.EscapeDataString(Ticket)}") is not null)
+            yield return new("must not have . or .. as a path segment; place a hold on each of its runs instead", ["ticket"]);
     }
-
-    private async Task ReleaseLegalHoldAsync(HttpContext context) =>
-        await NamedResourceHelper.WriteEditResultAsync(context, await service.LiftHoldAsync(
-            NamedResourceHelper.GetAuthor(context), NamedResourceHelper.GetResourceName(context), context.RequestAborted));
 }

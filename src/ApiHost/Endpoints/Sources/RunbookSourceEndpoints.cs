@@ -1,6 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Queries;
@@ -20,83 +20,55 @@ internal sealed class RunbookSourceEndpoints(ISourceStore store, ISourceDirector
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapPost("/pushes/{id}", HandlePushWebhookAsync,
-            new RouteDoc("Receive a push notification from a Git server. The request body is ignored")
-            {
-                Status = 202,
-                ResponseType = typeof(PushAnswer),
-                Body = RequestBodyDoc.External,
-                BodyExample = "{}",
-            }).AllowAnonymous();
+        routes.MapPost("/pushes/{id}", ReceivePushAsync)
+            .WithSummary("Receive a push notification from a Git server. The request body is ignored")
+            .AcceptsAnyJson().WithRequestExample("{}").WithStatus(StatusCodes.Status202Accepted)
+            .AllowAnonymous();
         var group = routes.MapGroup("/api/v1/sources").RequireAuthorization(AccessPolicies.Read);
-        group.EnforceIfMatch(async context => (await FindSourceAsync(context))?.Version);
-        group.MapGet("", ListSourcesAsync, new RouteDoc("List runbook repositories, sorted by name")
-        {
-            ResponseType = typeof(Page<RunbookSource>),
-            QueryParameters = QueryParameterDoc.PagingParameters,
-        });
-        group.MapGet("/{id}", GetSourceAsync, new RouteDoc("Get a repository and its sync status") { ResponseType = typeof(RunbookSource) });
-        group.MapPut("/{id}", PutSourceAsync, new RouteDoc("Add or update a runbook repository")
-        {
-            ResponseType = typeof(RunbookSource),
-            Body = new("SourceRequest", static body => RunbookSourceRequestReader.Read("", body)),
-            BodyExample = RunbookSourceRequestReader.ExampleBody,
-            ErrorCodes = [ApiError.VersionConflict, ApiError.SourcesFull, ApiError.UnknownCredential],
-        }).RequireAuthorization(AccessPolicies.Admin);
-        group.MapPost(
-            "/{id}/look", SyncSourceAsync, new RouteDoc("Sync a repository now and wait for the result") { ResponseType = typeof(RunbookSource) })
+        group.EnforceIfMatch(async context =>
+            (await FindAsync(NamedResourceHelper.GetResourceName(context), ApiCaller.From(context), context.RequestAborted))?.Version);
+        group.MapGet("", ListAsync).WithSummary("List runbook repositories, sorted by name");
+        group.MapGet("/{id}", GetAsync).WithSummary("Get a repository and its sync status");
+        group.MapPut("/{id}", PutAsync)
+            .WithSummary("Add or update a runbook repository")
+            .WithRequestExample("""{"url":"https://git.example/ops/runbooks.git","ref":"main","path":"runbooks"}""")
+            .ProducesErrors(ApiError.SourcesFull, ApiError.UnknownCredential)
+            .RequireAuthorization(AccessPolicies.Admin);
+        group.MapPost("/{id}/look", SyncAsync)
+            .WithSummary("Sync a repository now and wait for the result")
             .RequireAuthorization(AccessPolicies.PreviewPlans);
-        group.MapDelete("/{id}", DeleteSourceAsync, new RouteDoc("Remove a repository. Its runbooks are kept")
-        {
-            ResponseType = typeof(RunbookSource),
-            ErrorCodes = [ApiError.VersionConflict],
-        }).RequireAuthorization(AccessPolicies.Admin);
+        group.MapDelete("/{id}", DeleteAsync).WithSummary("Remove a repository. Its runbooks are kept").RequireAuthorization(AccessPolicies.Admin);
     }
 
     // Read from the store instead of the in-memory cache, because the sync status changes with every commit.
-    private async Task ListSourcesAsync(HttpContext context) =>
-        await PaginationHelper.WritePageAsync(context,
-            (await store.LoadRegistryAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, context.RequestAborted)).Items.Values, s => s.Name);
+    private async Task<ApiResult<Page<RunbookSource>>> ListAsync(Query<PageQuery> query, ApiCaller caller, CancellationToken token) =>
+        PaginationHelper.ToPage((await store.LoadRegistryAsync(caller.Tenant, token)).Items.Values, source => source.Name, query.Value);
 
-    private async Task GetSourceAsync(HttpContext context) =>
-        await NamedResourceHelper.WriteItemOrNotFoundAsync(context, await FindSourceAsync(context), "repository");
+    private async Task<ApiResult<RunbookSource>> GetAsync(string id, ApiCaller caller, CancellationToken token) =>
+        ApiResults.OrNotFound(await FindAsync(id, caller, token), "repository");
 
-    private async Task<RunbookSource?> FindSourceAsync(HttpContext context) =>
-        (await store.LoadRegistryAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, context.RequestAborted)).Items.GetValueOrDefault(
-            NamedResourceHelper.GetResourceName(context));
+    private async Task<ApiResult<RunbookSource>> PutAsync(string id, SourceRequest request, ApiCaller caller) =>
+        ApiResults.From(await editor.PutSourceAsync(request.ToSource(id), caller.ToAuthor(request.Version)));
 
-    private async Task PutSourceAsync(HttpContext context)
+    private async Task<ApiResult<RunbookSource>> DeleteAsync(string id, ApiCaller caller) =>
+        ApiResults.From(await editor.RemoveSourceAsync(id, caller.ToAuthor()));
+
+    private async Task<ApiResult<RunbookSource>> SyncAsync(string id, ApiCaller caller, CancellationToken token)
     {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var (source, version) = RunbookSourceRequestReader.Read(NamedResourceHelper.GetResourceName(context), body);
-        if (await body.ValidateOrWriteProblemAsync(context))
-            await NamedResourceHelper.WriteEditResultAsync(
-                context, await editor.PutSourceAsync(source, NamedResourceHelper.GetAuthor(context, version)));
+        if (await FindAsync(id, caller, token) is { } source) await GetSourceSyncGrain(source).SyncRepositoryAsync(minInterval: null);
+        return await GetAsync(id, caller, token);
     }
 
-    private async Task DeleteSourceAsync(HttpContext context) =>
-        await NamedResourceHelper.WriteEditResultAsync(
-            context, await editor.RemoveSourceAsync(NamedResourceHelper.GetResourceName(context), NamedResourceHelper.GetAuthor(context)));
-
-    private async Task SyncSourceAsync(HttpContext context)
+    private async Task<ApiResult<PushAnswer>> ReceivePushAsync(string id)
     {
-        if (await FindSourceAsync(context) is { } source) await GetSourceSyncGrain(source).SyncRepositoryAsync(minInterval: null);
-        await GetSourceAsync(context);
-    }
-
-    private async Task HandlePushWebhookAsync(HttpContext context)
-    {
-        if (directory.FindByPushId(NamedResourceHelper.GetResourceName(context)) is not { } source)
-        {
-            await NamedResourceHelper.WriteNotFoundAsync(context, "source");
-            return;
-        }
-
+        if (directory.FindByPushId(id) is not { } source) return NamedResourceHelper.CreateNotFound("source");
         // This call only triggers the sync. The Git server does not wait for the result.
         await GetSourceSyncGrain(source).OnPushReceivedAsync();
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status202Accepted, new PushAnswer(true));
+        return new PushAnswer(true);
     }
+
+    private async Task<RunbookSource?> FindAsync(string id, ApiCaller caller, CancellationToken token) =>
+        (await store.LoadRegistryAsync(caller.Tenant, token)).Items.GetValueOrDefault(id);
 
     private ISourceFollower GetSourceSyncGrain(RunbookSource source) =>
         grains.GetGrain<ISourceFollower>(SourceGrainKey.Create(source.Tenant, source.Name));

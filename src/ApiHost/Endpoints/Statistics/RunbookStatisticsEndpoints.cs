@@ -1,7 +1,9 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
@@ -15,39 +17,24 @@ namespace Cavra.Actors.ApiHost.Endpoints.Statistics;
 internal sealed class RunbookStatisticsEndpoints(
     IRunbookStatisticsReader statistics, IGrainFactory grains, EnvironmentAuthorizer scope, RunAuthorizer runs, TimeProvider time)
 {
-    private const int DefaultDays = 30;
-    private const int MaxDays = 366;
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/runbooks/{id}/statistics", GetAsync)
+        .WithSummary("Get a runbook's statistics: success rate, durations, and failing or flaky steps")
+        .ProducesErrors(ApiError.RunbookNotFound)
+        .RequireAuthorization(AccessPolicies.Read);
 
-    public void Map(IEndpointRouteBuilder routes) =>
-        routes
-            .MapGroup("/api/v1/runbooks/{id}/statistics")
-            .RequireAuthorization(AccessPolicies.Read)
-            .MapGet("", GetRunbookStatisticsAsync,
-                new RouteDoc("Get a runbook's statistics: success rate, durations, and failing or flaky steps")
-                {
-                    ResponseType = typeof(RunbookStatistics),
-                    QueryParameters = [new(
-                    "days", $"Number of days to include, from 1 to {MaxDays} (default: {DefaultDays})", Schema: QueryParameterDoc.IntegerSchema)],
-                    ErrorCodes = [ApiError.RunbookNotFound],
-                });
-
-    private async Task GetRunbookStatisticsAsync(HttpContext context)
+    private async Task<ApiResult<RunbookStatistics>> GetAsync(string id, Query<StatisticsQuery> query, ApiCaller caller, CancellationToken token)
     {
-        var query = new QueryParameterReader(context);
-        var days = query.GetInteger("days", DefaultDays, 1, MaxDays)!.Value;
-        if (!await query.ValidateOrWriteProblemAsync()) return;
-        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        var runbookId = RunbookIds.Normalize(context.Request.RouteValues["id"] as string) ?? "";
-        if (await grains.GetGrain<IRunbookCatalog>(tenant.Value).GetRunbookAsync(runbookId, null) is null)
-        {
-            await ProblemResponseWriter.WriteAsync(context, ApiError.RunbookNotFound, "The runbook was not found.");
-            return;
-        }
-
-        var since = time.GetUtcNow() - TimeSpan.FromDays(days);
-        var environments = scope.GetReadableEnvironments(AuthenticatedCaller.FromContext(context).Actor);
-        var visible = await runs.ListVisibleScopesAsync(AuthenticatedCaller.FromContext(context).Actor, context.RequestAborted);
-        var numbers = await statistics.GetStatisticsAsync(tenant, runbookId, since, environments, visible, context.RequestAborted);
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, numbers);
+        var runbookId = RunbookIds.Normalize(id);
+        if (await grains.GetGrain<IRunbookCatalog>(caller.Tenant.Value).GetRunbookAsync(runbookId, null) is null)
+            return Refusal.Create(ApiError.RunbookNotFound, "The runbook was not found.");
+        var since = time.GetUtcNow() - TimeSpan.FromDays(query.Value.Days);
+        var visible = await runs.ListVisibleScopesAsync(caller.Actor, token);
+        return await statistics.GetStatisticsAsync(caller.Tenant, runbookId, since, scope.GetReadableEnvironments(caller.Actor), visible, token);
     }
+}
+
+internal sealed record StatisticsQuery : IApiRequest
+{
+    [Range(1, 366), Description("Number of days to include, from 1 to 366 (default: 30)")]
+    public int Days { get; init; } = 30;
 }

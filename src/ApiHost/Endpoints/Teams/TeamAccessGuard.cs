@@ -107,7 +107,8 @@ internal sealed class TeamAccessGuard(
         var id = RunbookIds.Normalize(request.Name);
         var map = await maps.GetMapAsync(actor.Tenant);
         if (!request.IsRead) return map.Check(actor, AccessPermission.EditRunbooks, AccessScope.ForRunbook(id));
-        var version = (int?)new QueryParameterReader(request.Context).GetInteger("version", null, 1, int.MaxValue);
+        var hasVersion = int.TryParse(request.Context.Request.Query["version"], NumberStyles.None, CultureInfo.InvariantCulture, out var number);
+        int? version = hasVersion ? Math.Max(number, 1) : null;
         if (await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).GetRunbookAsync(id, version) is not { } document)
             return RunbookEndpoints.NotFound;
         var used = CanonicalRunbookSerializer.GetUsedRunbooks(document.CanonicalJson).Select(use => use.RunbookId);

@@ -1,5 +1,4 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Silo.Hosting.Health;
 using Cavra.Actors.Wire;
 
@@ -15,13 +14,11 @@ internal sealed class HealthEndpoints(HealthHandlers handlers)
         var anonymous = routes.MapGroup("").AllowAnonymous();
         var getOnly = new HttpMethodMetadata([HttpMethods.Get]);
         anonymous.MapHealthChecks("/healthz", HealthResponses.CreateLivenessOptions())
-            .WithMetadata(getOnly, new RouteDoc("Check that the process is alive") { ResponseExample = """{"status":"ok"}""" });
+            .WithMetadata(getOnly).WithSummary("Check that the process is alive").WithResponseExample("""{"status":"ok"}""");
         anonymous.MapHealthChecks("/readyz", HealthResponses.CreateReadinessOptions(context => RequestTrace.GetOrCreate(context).TraceId))
-            .WithMetadata(getOnly, new RouteDoc("Check that the database and the cluster are responding")
-            {
-                ResponseExample = """{"status":"ready","checks":{"database":"ok","runtime":"ok","policy":"ok"}}""",
-                ErrorCodes = [ApiError.Unavailable],
-            });
-        anonymous.MapGet("/metrics", handlers.WriteMetricsAsync, new RouteDoc("Get Prometheus metrics") { ResponseMediaType = "text/plain" });
+            .WithMetadata(getOnly).WithSummary("Check that the database and the cluster are responding")
+            .WithResponseExample("""{"status":"ready","checks":{"database":"ok","runtime":"ok","policy":"ok"}}""")
+            .ProducesErrors(ApiError.Unavailable);
+        anonymous.MapGet("/metrics", handlers.WriteMetricsAsync).WithSummary("Get Prometheus metrics").ProducesContent("text/plain");
     }
 }

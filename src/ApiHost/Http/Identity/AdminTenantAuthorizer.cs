@@ -14,16 +14,22 @@ internal sealed class AdminTenantAuthorizer(IAdminTenantStore store, string? con
     public async ValueTask<bool> IsAdminTenantAsync(TenantId tenant, CancellationToken cancellationToken) =>
         tenant.Value == (_adminTenant ??= (await store.GetOrDesignateAsync(tenant, ignoredSubjects, cancellationToken)).Value);
 
-    /// <summary>Writes a 403 response and returns true if the caller belongs to another tenant.</summary>
-    /// <param name="action">What was refused, as the subject of a sentence.</param>
-    public async ValueTask<bool> RejectOtherTenantAsync(HttpContext context, string action, string alternative = "")
+    /// <summary>Returns a refusal if the tenant is not the admin tenant.</summary>
+    /// <param name="action">The refused action, as the subject of a sentence.</param>
+    public async ValueTask<Refusal?> CheckAsync(TenantId tenant, string action, string alternative, CancellationToken cancellationToken)
     {
-        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        if (await IsAdminTenantAsync(tenant, context.RequestAborted)) return false;
-        await ProblemResponseWriter.WriteAsync(
-            context, ApiError.Forbidden,
+        if (await IsAdminTenantAsync(tenant, cancellationToken)) return null;
+        return Refusal.Create(
+            ApiError.Forbidden,
             $"{action} affects all tenants, so it requires an admin of the installation's admin tenant (CAVRA_ADMIN_TENANT), not of "
                 + $"{tenant.Value}. {alternative}".TrimEnd());
-        return true;
+    }
+
+    /// <summary>Writes a 403 response and returns true if the caller belongs to another tenant.</summary>
+    public async ValueTask<bool> RejectOtherTenantAsync(HttpContext context, string action)
+    {
+        var refusal = await CheckAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, action, "", context.RequestAborted);
+        if (refusal is not null) await ProblemResponseWriter.WriteAsync(context, refusal);
+        return refusal is not null;
     }
 }

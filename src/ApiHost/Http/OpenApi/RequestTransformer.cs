@@ -1,5 +1,4 @@
 using System.Net.Mime;
-using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Requests;
 using Microsoft.AspNetCore.OpenApi;
@@ -78,11 +77,8 @@ internal sealed class RequestTransformer : IOpenApiOperationTransformer
     {
         if (mediaType != MediaTypeNames.Application.Json)
             return new() { Schema = new OpenApiSchema { Type = JsonSchemaType.String }, Example = example };
-        return new()
-        {
-            Schema = json ?? new OpenApiSchema { Type = JsonSchemaType.Object },
-            Example = example?.StartsWith('{') == true ? JsonNode.Parse(example) : null,
-        };
+        var content = new OpenApiMediaType { Schema = json ?? new OpenApiSchema { Type = JsonSchemaType.Object } };
+        return example?.StartsWith('{') == true ? content.WithJsonExample(example) : content;
     }
 
     private static async Task<IOpenApiSchema?> AddNamedSchemaAsync(

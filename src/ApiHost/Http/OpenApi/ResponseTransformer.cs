@@ -52,8 +52,8 @@ internal sealed class ResponseTransformer : IOpenApiOperationTransformer
         var content = route.ResponseType is null
             ? DescribeUntypedContent(description.ResponseMediaType)
             : operation.Responses!["200"].Content![MediaTypeNames.Application.Json];
-        if (description.ResponseExample is { } example) content.Example = JsonNode.Parse(example);
-        else if (route.ResponseType is not null) content.Example = CreateExample(content.Schema);
+        if (description.ResponseExample is { } example) content.WithJsonExample(example);
+        else if (route.ResponseType is not null) content.WithJsonExample(CreateExample(content.Schema).ToJsonString());
         response.Content = new Dictionary<string, OpenApiMediaType> { [description.ResponseMediaType] = content };
         return response;
     }

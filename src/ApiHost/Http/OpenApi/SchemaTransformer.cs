@@ -29,12 +29,13 @@ internal sealed class SchemaTransformer : IOpenApiSchemaTransformer, IOpenApiDoc
 
     public Task TransformAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
     {
-        var info = context.JsonTypeInfo;
+        var declared = context.JsonTypeInfo.Type;
+        var info = context.JsonTypeInfo.Options.GetTypeInfo(Nullable.GetUnderlyingType(declared) ?? declared);
         // The API does not promise the width of a number.
         if (schema.Format is "int32" or "int64" or "double") schema.Format = null;
-        DescribeConvertedType(schema, info.Type);
+        DescribeConvertedType(schema, declared);
         // The generator omits the items of a list if they have a custom converter.
-        if (info is { Kind: JsonTypeInfoKind.Enumerable, ElementType: { } item } && schema.Items is null)
+        if (schema.Items is null && schema.Type?.HasFlag(JsonSchemaType.Array) == true && info.ElementType is { } item)
             schema.Items = DescribeConvertedType(new(), item);
         if (info.Type.IsAssignableTo(typeof(IApiRequest))) RequestSchemaEditor.DescribeFields(schema, RequestField.ListFor(info.Type));
         return Task.CompletedTask;
@@ -50,6 +51,12 @@ internal sealed class SchemaTransformer : IOpenApiSchemaTransformer, IOpenApiDoc
             schema.Enum = schema.Enum?.Where(value => value is not null && !value.IsJsonNullSentinel()).ToList();
             // Responses contain every property, except those that are omitted when they have their default value.
             schema.Required = info.Properties.Where(p => p.ShouldSerialize is null && p.Get is not null).Select(p => p.Name).ToHashSet();
+            // The generator overlooks that a computed property can be null.
+            foreach (var property in info.Properties.Where(p => p.IsGetNullable))
+            {
+                if (schema.Properties!.TryGetValue(property.Name, out var value) && value is OpenApiSchemaReference)
+                    schema.Properties[property.Name] = new OpenApiSchema { OneOf = [new OpenApiSchema { Type = JsonSchemaType.Null }, value] };
+            }
         }
 
         return Task.CompletedTask;

@@ -1,5 +1,4 @@
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.SignIn;
@@ -15,10 +14,10 @@ internal sealed class CliLoginEndpoints(ApiSettings settings, BuiltInSignInServi
         "redirect_uri":"http://127.0.0.1/callback","prompt":"consent"}
         """;
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGroup("/auth").AllowAnonymous().MapTypedGet(
-        "/cli",
-        _ => Task.FromResult(GetLoginSettings()),
-        new RouteDoc("Get the identity provider settings for CLI login") { ResponseExample = Example, ErrorCodes = [ApiError.NotFound] });
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/auth/cli", GetLoginSettings)
+        .WithSummary("Get the identity provider settings for CLI login")
+        .WithResponseExample(Example).ProducesErrors(ApiError.NotFound)
+        .AllowAnonymous();
 
     private ApiResult<CliLoginAnswer> GetLoginSettings()
     {

@@ -1,4 +1,6 @@
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.UserAccounts.Data;
 using Cavra.Actors.UserAccounts.Enrollment;
 using Cavra.Actors.Wire;
@@ -10,48 +12,34 @@ internal sealed class FirstAdminEndpoint(RootKey rootKey, DeniedRequestAuditor d
 {
     public const string Path = "/auth/first-admins";
 
-    private const int MaxAdmins = 100;
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes.MapApiGroup().MapPost(Path, InviteAsync).WithGuard(CheckRootKey).AllowAnonymous().ExcludeFromDescription();
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapPost(Path, InviteAsync).AllowAnonymous().ExcludeFromDescription();
-
-    private async Task InviteAsync(HttpContext context)
+    private Refusal? CheckRootKey(HttpContext context)
     {
-        if (!rootKey.IsPresentedBy(context.Request))
-        {
-            denials.RecordUnauthenticated(context);
-            await ProblemResponseWriter.WriteAsync(context, ApiError.Unauthorized, "Only root on this server can invite the first admins.");
-            return;
-        }
+        if (rootKey.IsPresentedBy(context.Request)) return null;
+        denials.RecordUnauthenticated(context);
+        return Refusal.Create(ApiError.Unauthorized, "Only root on this server can invite the first admins.");
+    }
 
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var typed = body.ReadNameList("names", "The admins' names", MaxAdmins, UserAccount.MaxNameLength, required: true) ?? [];
-        var isSinglePerson = body.Flag("single_person", "Whether one person works alone") ?? false;
-        var isTeamOfTwo = body.Flag("team_of_two", "Whether a requester's confirmation is one of two approvals") ?? false;
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-
-        var names = typed.ConvertAll(name => name.ToLowerInvariant());
-        var result = await context.RequestServices.GetRequiredService<FirstAdminService>()
-            .InviteAsync(names, isSinglePerson, isTeamOfTwo, context.RequestAborted);
-        if (result.Item is not { } links)
-        {
-            await ProblemResponseWriter.WriteAsync(context, result.Refusal!);
-            return;
-        }
-
+    private static async Task<ApiResult<FirstAdminLink[]>> InviteAsync(FirstAdminRequest request, FirstAdminService service, HttpContext context)
+    {
+        var names = request.Names.Select(name => name.ToLowerInvariant()).ToList();
+        var result = await service.InviteAsync(names, request.SinglePerson, request.TeamOfTwo, context.RequestAborted);
+        if (result.Item is not { } links) return result.Refusal!;
         context.Response.Headers.CacheControl = "no-store";
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
-        {
-            json.WriteStartArray();
-            foreach (var (name, link) in names.Zip(links))
-            {
-                json.WriteStartObject();
-                json.WriteString("name", name);
-                json.WriteString("url", link.Url);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
-        });
+        return names.Zip(links, (name, link) => new FirstAdminLink(name, link.Url)).ToArray();
     }
 }
+
+internal sealed record FirstAdminRequest : IApiRequest
+{
+    [Required, NameList(100, UserAccount.MaxNameLength)]
+    public ImmutableArray<string> Names { get; init; } = [];
+
+    public bool SinglePerson { get; init; }
+
+    public bool TeamOfTwo { get; init; }
+}
+
+internal sealed record FirstAdminLink(string Name, string Url);

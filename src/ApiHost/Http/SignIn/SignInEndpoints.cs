@@ -1,6 +1,5 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Wire;
@@ -26,53 +25,25 @@ internal sealed class SignInEndpoints(
     public void Map(IEndpointRouteBuilder routes)
     {
         var anonymous = routes.MapGroup("/auth").AllowAnonymous();
-        anonymous.MapGet(
-            "/session",
-            GetBrowserSessionAsync,
-            new RouteDoc(
-                "Get the signed-in user and the available sign-in methods")
-            { ResponseExample = SignedInExample, ErrorCodes = [ApiError.Forbidden] }
-        );
-        anonymous.MapPost(
-            "/session",
-            SignInAsync,
-            new RouteDoc("Sign in to the console with a token or a development identity")
-            {
-                Body = new("SignInRequest", static body => ReadSignInRequest(body)),
-                BodyExample = """{"subject":"operator"}""",
-                ResponseExample = SignedInExample,
-                ErrorCodes = [ApiError.Unauthorized, ApiError.Forbidden],
-            }
-        );
-        anonymous.MapDelete("/session", SignOutAsync,
-            new RouteDoc("Sign out of the console") { ResponseExample = SignedOutExample, ErrorCodes = [ApiError.Forbidden] });
-        anonymous.MapGet(
-            "/issuer",
-            oidcSignIn.StartSignInAsync,
-            new RouteDoc("Redirect to the identity provider to sign in")
-            {
-                Status = 302,
-                ResponseMediaType = "text/html",
-                QueryParameters = [new("return", "The console page to return to after sign-in")],
-                ErrorCodes = [ApiError.NotFound],
-            }
-        );
-        anonymous.MapGet(
-            "/callback",
-            oidcSignIn.HandleCallbackAsync,
-            new RouteDoc("Complete sign-in after the identity provider redirects back")
-            {
-                Status = 302,
-                ResponseMediaType = "text/html",
-                QueryParameters = [new("code",
-                    "The authorization code from the identity provider"), new("state", "The state value that was sent to the identity provider")],
-            }
-        );
+        var session = anonymous.MapGroup("/session").WithGuard(CheckOrigin).ProducesErrors(ApiError.Forbidden);
+        session.MapGet("", GetBrowserSessionAsync)
+            .WithSummary("Get the signed-in user and the available sign-in methods").WithResponseExample(SignedInExample);
+        session.MapPost("", SignInAsync)
+            .WithSummary("Sign in to the console with a token or a development identity")
+            .WithRequestExample("""{"subject":"operator"}""").WithResponseExample(SignedInExample).ProducesErrors(ApiError.Unauthorized);
+        session.MapDelete("", SignOutAsync).WithSummary("Sign out of the console").WithResponseExample(SignedOutExample);
+
+        var redirects = anonymous.MapGroup("").WithStatus(StatusCodes.Status302Found).ProducesContent("text/html");
+        redirects.MapGet("/issuer", oidcSignIn.StartSignInAsync)
+            .WithSummary("Redirect to the identity provider to sign in")
+            .WithQuery<StartSignInQuery>(isChecked: false).ProducesErrors(ApiError.NotFound);
+        redirects.MapGet("/callback", oidcSignIn.HandleCallbackAsync)
+            .WithSummary("Complete sign-in after the identity provider redirects back")
+            .WithQuery<SignInCallbackQuery>(isChecked: false);
     }
 
     private async Task GetBrowserSessionAsync(HttpContext context)
     {
-        if (!await ValidateOriginOrWriteProblemAsync(context)) return;
         var token = await browserSessions.GetOrRefreshTokenAsync(context);
         if (token.Caller is null && builtIn is not null
             && await builtIn.CreateTokenAsync(context) is ({ Caller: not null } or { IsDisabled: true }) and var builtInToken)
@@ -80,20 +51,16 @@ internal sealed class SignInEndpoints(
         await WriteSignInStatusAsync(context, token);
     }
 
-    private async Task SignInAsync(HttpContext context)
+    private async Task SignInAsync(SignInRequest request, HttpContext context)
     {
-        if (!await ValidateOriginOrWriteProblemAsync(context)) return;
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var (suppliedToken, subject) = ReadSignInRequest(body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        var subject = request.Subject;
         if (subject is not null && GetDevSignInDenialReason(context) is { } denialReason)
         {
             await ProblemResponseWriter.WriteAsync(context, ApiError.Forbidden, denialReason);
             return;
         }
 
-        var token = suppliedToken?.Trim() ?? CreateDevelopmentToken(subject!);
+        var token = request.Token?.Trim() ?? CreateDevelopmentToken(subject!);
         if (token is null || await browserSessions.SignInWithTokenAsync(context, token) is not { } caller)
         {
             await ProblemResponseWriter.WriteAsync(context, ApiError.Unauthorized,
@@ -104,30 +71,21 @@ internal sealed class SignInEndpoints(
         await WriteSignInStatusAsync(context, new BrowserToken(caller, token));
     }
 
-    private static (string? Token, string? Subject) ReadSignInRequest(JsonBody body)
-    {
-        var token = body.ReadString("token", "A token from the identity provider", JwtVerifier.MaxTokenLength);
-        var subject = body.ReadName("subject", "The name of an identity in dev.json (development only)", 200);
-        if ((token is null) == (subject is null)) body.Fail("token", "specify either token or subject");
-        return (token, subject);
-    }
-
     private async Task SignOutAsync(HttpContext context)
     {
-        if (!await ValidateOriginOrWriteProblemAsync(context)) return;
         var signOutUrl = await oidcSignIn.GetSignOutUrlAsync(context);
         await BrowserSessionManager.SignOutAsync(context);
         if (builtIn is not null) await builtIn.SignOutAsync(context);
         await WriteSignInStatusAsync(context, default, signOutUrl);
     }
 
-    private async ValueTask<bool> ValidateOriginOrWriteProblemAsync(HttpContext context)
+    private Refusal? CheckOrigin(HttpContext context)
     {
         context.Response.Headers.CacheControl = "no-store";
         ConsoleOriginChecker.RestoreForwardedScheme(context);
-        if (ConsoleOriginChecker.IsSameOrigin(context.Request, settings)) return true;
-        await ProblemResponseWriter.WriteAsync(context, ApiError.Forbidden, "This request is allowed only from the console.");
-        return false;
+        return ConsoleOriginChecker.IsSameOrigin(context.Request, settings)
+            ? null
+            : Refusal.Create(ApiError.Forbidden, "This request is allowed only from the console.");
     }
 
     private string? CreateDevelopmentToken(string subject)

@@ -1,11 +1,11 @@
-using Cavra.Actors.ApiHost.Endpoints.Executions;
-using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
+namespace Cavra.Actors.Application.Hooks;
 
 /// <summary>
 /// Rejects hook rules that could never start their runbook because it supports several environments and the rule specifies no profile.
@@ -14,8 +14,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 /// </summary>
 internal static class HookRuleProfileValidator
 {
-    /// <summary>Gives each rule the profile of the only environment that has its targets, or records an error on <paramref name="body"/>.</summary>
-    public static async Task<Hook> CompleteRulesAsync(IGrainFactory grains, Actor actor, Hook hook, JsonBody body)
+    /// <summary>Gives each rule the profile of the only environment that has its targets, or records an error in <paramref name="errors"/>.</summary>
+    public static async Task<Hook> CompleteRulesAsync(IGrainFactory grains, Actor actor, Hook hook, FieldErrors errors)
     {
         var catalog = grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value);
         foreach (var (index, rule) in hook.Rules.Index())
@@ -36,11 +36,11 @@ internal static class HookRuleProfileValidator
             if (reply.Problems.FirstOrDefault(p => p.Code == ApiError.EnvironmentProfileNotDerivable) is not { } problem) continue;
             var inputs = await HookRuleInputValidator.SampleOmittableInputsAsync(catalog, rule);
             var inferred = await catalog.PlanSessionAsync(
-                request with { InferAmong = PlanRequestReader.AllEnvironments, KeepsCriticalDefault = false, InputsJson = inputs });
+                request with { InferAmong = [.. Enum.GetValues<TargetEnvironment>()], KeepsCriticalDefault = false, InputsJson = inputs });
             if (inferred.Plan is { } plan)
                 hook = hook with { Rules = hook.Rules.SetItem(index, rule with { EnvironmentProfile = plan.EnvironmentProfile.ToWireName() }) };
             else
-                body.Fail($"rules[{index}].environment_profile", problem.Detail.Replace("'environment'", "this field, or --profile", StringComparison.Ordinal));
+                errors.Fail($"rules[{index}].environment_profile", problem.Detail.Replace("'environment'", "this field, or --profile", StringComparison.Ordinal));
         }
 
         return hook;

@@ -1,4 +1,4 @@
-using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Plans.Validation;
@@ -9,12 +9,12 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
+namespace Cavra.Actors.Application.Hooks;
 
 /// <summary>Rejects hook rules that omit an input which a change uses, because every alert would be refused.</summary>
 internal static class HookRuleInputValidator
 {
-    public static async Task ValidateAsync(IGrainFactory grains, Actor actor, Hook hook, JsonBody body)
+    public static async Task ValidateAsync(IGrainFactory grains, Actor actor, Hook hook, FieldErrors errors)
     {
         var catalog = grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value);
         foreach (var (index, rule) in hook.Rules.Index())
@@ -34,7 +34,7 @@ internal static class HookRuleInputValidator
                 InputsJson = SampleInputBuilder.Build(runbook, given, host: null),
             });
             foreach (var (name, problem) in OmittedInputRule.ListRefusedInputs(runbook, reply.Problems, given.Keys))
-                body.Fail($"rules[{index}].inputs.{name}", problem);
+                errors.Fail($"rules[{index}].inputs.{name}", problem);
         }
     }
 
