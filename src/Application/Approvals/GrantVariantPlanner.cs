@@ -36,7 +36,8 @@ public sealed class GrantVariantPlanner(
     {
         var (run, refusal) = CreateRunRequest(request, holder);
         if (run is null) return new([], refusal);
-        run = run with { IsForFutureRuns = true, IsPreapproved = true, SecretOwner = run.SecretOwner ?? SecretInputProtector.GrantOwner };
+        run = run with { IsForFutureRuns = true, OmitsDefaultProtection = true };
+        run = run with { SecretOwner = run.SecretOwner ?? SecretInputProtector.GrantOwner };
         if (holder.Schedule is null) run = run with { TicketId = request.Run.TicketId, IsTicketGenerated = request.Run.IsTicketGenerated };
         if (await FindDenialAsync(request, run) is { } denial) return new([], denial);
         var document = await grains.GetGrain<IRunbookCatalog>(run.Actor.Tenant.Value).GetRunbookAsync(run.RunbookId!, null);

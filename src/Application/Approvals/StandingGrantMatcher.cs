@@ -117,9 +117,10 @@ public sealed class StandingGrantMatcher(
     /// <summary>Plans the run as its grant was planned. If the runbook has changed meanwhile, the first plan stays.</summary>
     private async Task<PlanReply> PlanPreapprovedAsync(PlanRequest request, PlanReply planned, CancellationToken cancellationToken)
     {
-        if (planned.IsPreapproved) return planned;
+        if (planned.OmitsDefaultProtection) return planned;
         var plan = planned.Plan!;
-        var again = await grains.PlanSessionAsync(request with { IsPreapproved = true, Environment = plan.Environment }, cancellationToken);
+        var plain = request with { OmitsDefaultProtection = true, Environment = plan.Environment };
+        var again = await grains.PlanSessionAsync(plain, cancellationToken);
         var isSameRun = again.Plan is { } other && other.RunbookDigest == plan.RunbookDigest && other.EnvironmentProfile == plan.EnvironmentProfile;
         return isSameRun && again.Problems.Length == planned.Problems.Length ? again : planned;
     }

@@ -123,7 +123,7 @@ public sealed class StandingGrantReviewer(
             RunbookId = runs.RunbookId,
             EnvironmentProfile = runs.EnvironmentProfile,
             ValidationMode = holder.Schedule?.ValidationMode,
-            IsPreapproved = true,
+            OmitsDefaultProtection = true,
             IsForFutureRuns = runs.Bounds is { OpenInputs.IsDefault: false },
             OnlyReads = holder.Schedule is { OnlyReads: true },
             SecretOwner = holder is { Schedule: null, Hook: null } ? SecretInputProtector.GrantOwner : holder.Actor.Subject,

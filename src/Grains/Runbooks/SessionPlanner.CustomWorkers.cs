@@ -22,7 +22,7 @@ internal sealed partial class SessionPlanner
         var workers = await grains.GetGrain<IWorkerDirectory>("all").ListWorkersAsync();
         if (!WorkerAcceptancePredictor.HasOnlyCustomWorkers(plan, tenant, workers))
             return reply;
-        var plain = await GetOrCompilePlanAsync(request with { IsPreapproved = true }, entry, policyData);
+        var plain = await GetOrCompilePlanAsync(request with { OmitsDefaultProtection = true }, entry, policyData);
         return plain.Plan?.Requirements.Capabilities.Contains(StandardWorker.Capability) == false
             ? plain with { Warnings = plain.Warnings.Add(CustomWorkerWarning) }
             : reply;

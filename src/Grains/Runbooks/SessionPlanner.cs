@@ -205,7 +205,7 @@ internal sealed partial class SessionPlanner(
             GetPlanOrigin(entry.Document) is { Signed: true },
             IsScheduled: request.Origin?.Source == SessionSource.Schedule,
             IsUnattended: request.Origin?.Source is SessionSource.Schedule or SessionSource.Hook,
-            IsPreapproved: request.IsPreapproved
+            OmitsDefaultProtection: request.OmitsDefaultProtection
         );
         // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
         var canCachePlan = !secondEvaluator.IsConfigured && SecretInputDetector.ListSealedInputs(entry.Runbook.Inputs).IsEmpty
@@ -219,7 +219,8 @@ internal sealed partial class SessionPlanner(
         if (request.Command is not null)
             compiled = await CompleteCommandAsync(compileRequest, compiled, request);
         var approvers = await access.FilterApproversAsync(tenant, subjects.GetSubjects(tenant), compiled.Plan);
-        var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, approvers) with { IsPreapproved = request.IsPreapproved };
+        var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, approvers);
+        reply = reply with { OmitsDefaultProtection = request.OmitsDefaultProtection };
         if (canCacheReply) plans.AddReply(key, reply);
         return reply;
     }
@@ -280,7 +281,7 @@ internal sealed partial class SessionPlanner(
             IsUnattended = key.IsUnattended,
             SkippedHosts = request.SkippedHosts,
             IsForFutureRuns = request.IsForFutureRuns,
-            IsPreapproved = request.IsPreapproved,
+            OmitsDefaultProtection = request.OmitsDefaultProtection,
             ReadGrants = await PreviewGrantReader.ListAsync(grants, request, entry.Runbook, policyData, time.GetUtcNow()),
             HasExternalPolicy = secondEvaluator.IsConfigured,
             InspectsChanges = !request.Shadow,

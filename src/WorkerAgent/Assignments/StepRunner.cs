@@ -184,7 +184,7 @@ internal sealed partial class StepRunner(
     {
         using var redactor = new Redactor(rules);
         var step = prepared.Planned!;
-        var needsNoKey = step.Terminal is null or { Saves: [], Line.ReceivesState: false };
+        var needsNoKey = step.IsDryRun || step.Terminal is null or { Saves: [], Line.ReceivesState: false };
         var uses = needsNoKey ? step.Credentials : step.Credentials.Add(new CredentialUse(ShellState.KeyId, null, 0));
         var leased = await credentials.LeaseCredentialsAsync(command, uses, redactor, execution.StopSource.Token);
         if (leased.Refusal is { } refusal)

@@ -1,5 +1,6 @@
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Standing;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Policy.FleetPlanFixture;
 
@@ -28,7 +29,7 @@ public sealed class StepEffectTests
     [InlineData("command: tail /var/log/a, become: root", "root")]
     [InlineData("command: sudo tail -f /var/log/a", "root")]
     [InlineData("command: doas -u www ss -ltnp", "www")]
-    [InlineData("command: sudo journalctl -u web | grep -c error", "root")]
+    [InlineData("command: sudo journalctl -u web | grep -c error", "root,deploy")]
     [InlineData("command: sudo LC_ALL=C ls /root", "root")]
     [InlineData("command: sudo nginx -t", "root")]
     public void ProvenRead_AsAnyUser_TakesNoLockAndPassesAFreeze(string fields, string user)
@@ -36,7 +37,7 @@ public sealed class StepEffectTests
         var step = Plan(fields, Freeze);
 
         (Describe(step).Action, Describe(step).Reversal).ShouldBe((EffectAction.Read, Reversal.NotNeeded));
-        Describe(step).Users.ShouldBe([user]);
+        Describe(step).Users.ShouldBe(user.Split(','));
         step.Locks.ShouldBeEmpty();
         step.Decision.Verdict.ShouldBe(user == "deploy" ? Verdict.Allow : Verdict.RequireApproval);
     }
@@ -82,6 +83,20 @@ public sealed class StepEffectTests
     public void Users_SudoCannotBeFollowed_AreNotTheLoginUser(string command) =>
         Describe(Plan("command: " + command, Freeze)).Users.ShouldBe(["an unknown user"]);
 
+    [Theory]
+    [InlineData("command: sudo tar c /etc | gzip >/srv/etc.tgz", "root,deploy")]
+    [InlineData("command: sudo cat /a >/b", "root,deploy")]
+    [InlineData("command: cd /etc && echo a | sudo tee b >/dev/null", "root")]
+    [InlineData("command: sudo sh -c 'cat /a >/b'", "root")]
+    [InlineData("command: cat /a | sudo -u www tee /b, become: root", "root,www")]
+    public void Users_OnlyPartRunsUnderSudo_IncludeTheLogin_ButNotInAGrant(string fields, string users)
+    {
+        var step = Plan(fields);
+
+        Describe(step).Users.ShouldBe(users.Split(','));
+        GrantBinding.ListTargets(step).ShouldHaveSingleItem().Account.ShouldNotContain("deploy");
+    }
+
     [Fact]
     public void ReadAsRoot_WithDeclaredTarget_LocksOnlyThatButPolicySeesTheHost()
     {
@@ -98,7 +113,8 @@ public sealed class StepEffectTests
     {
         var request = CreateRequest("", "  - {hosts: web-1, command: sudo -u postgres psql -c 'select 1'}");
 
-        var step = CompileWithRequirements(request with { Runbook = request.Runbook with { Intent = new() { IsAwaited = isRead } } }).Plan!.Steps[0];
+        var runbook = request.Runbook with { Intent = new() { InfersSqlEffects = isRead } };
+        var step = CompileWithRequirements(request with { Runbook = runbook }).Plan!.Steps[0];
 
         (step.EnforceReadOnly, step.Locks.IsEmpty).ShouldBe((isRead, isRead));
     }

@@ -2,6 +2,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.AdHoc;
 using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Presets;
@@ -87,12 +88,72 @@ public sealed class DefaultProtectionTests
     public void IncompletePreview_LeavesAPartialUndo_OnlyOfAWildcard(string step, Reversal reversal) =>
         StepEffectAnalyzer.Describe(TeamPlanFixture.Compile(CreateRequest(step)).Steps[0], PreviewCoverage.Incomplete).Reversal.ShouldBe(reversal);
 
+    [Theory]
+    [InlineData("command: 'rm /srv/*.tmp', rollback: auto", Reversal.Exact)]
+    [InlineData("command: 'rm /srv/*.tmp', rollback: auto, preview: none", Reversal.Partial)]
+    [InlineData("command: 'sed -i s/a/b/ /srv/*.conf'", Reversal.Exact)]
+    [InlineData("command: 'sed -i s/a/b/ /etc/a /srv/*.conf'", Reversal.Partial)]
+    [InlineData("command: 'chmod 600 /srv/a /srv/*.key'", Reversal.Partial)]
+    [InlineData("command: 'chmod -R go= /srv/app'", Reversal.Partial)]
+    public void Undo_IsExact_OnlyIfTheCommandCannotReachALateFile(string fields, Reversal reversal)
+    {
+        var step = TeamPlanFixture.Compile(CreateRequest($"{{hosts: web-1, {fields}}}")).Steps[0];
+
+        Describe(step).ShouldBe(reversal);
+        var restored = PlannedStepFields.GetDisplayValues(step).Single(field => field.Name == "restores").Value;
+        restored.Contains("is not saved", StringComparison.Ordinal).ShouldBe(reversal == Reversal.Partial);
+    }
+
+    [Theory]
+    [InlineData("sed -i s/a/b/ /srv/a.conf", false)]
+    [InlineData("cp /etc/a.conf /srv", false)]
+    [InlineData("cd /srv; df >report; chmod 600 *.key; mv *.log old", false)]
+    [InlineData("sed -i.tmp s/a/b/ /srv/a.conf", true)]
+    [InlineData("cp /etc/a.* /srv", true)]
+    [InlineData("cd /srv; df >report.tmp", true)]
+    [InlineData("touch a.conf", true)]
+    [InlineData("gzip /srv/a.conf", true)]
+    public void EarlierStep_MakesAListAnEstimate_OnlyIfItCanChangeAMatch(string first, bool isEstimate)
+    {
+        var request = CreateRequest(TeamPlanFixture.FormatScriptStep(first), "{hosts: web-1, cwd: /srv, command: 'rm *.tmp'}");
+
+        TeamPlanFixture.Compile(request).Steps[1].HostChange!.Probe!.EstimatedCalls.IsEmpty.ShouldBe(!isEstimate);
+    }
+
+    [Theory]
+    [InlineData("{for_each: [x, y], hosts: web-1, steps: [{command: [touch, '/srv/{{item}}']}, {command: [chmod, go=, '/srv/{{item}}']}]}")]
+    [InlineData("{for_each: [x, y], hosts: web-1, cwd: '/etc/{{item}}', command: [touch, sshd_config]}")]
+    public void Loop_IsSaved(string loop) => TeamPlanFixture.Compile(CreateRequest(loop)).Steps.ShouldAllBe(step => step.SavesChanges);
+
+    [Theory]
+    [InlineData("{for_each: [x, y], hosts: web-1, steps: [{command: [touch, /srv/a]}, {command: [touch, /srv/a, '/srv/{{item}}']}]}")]
+    [InlineData("{for_each: [app, ssh], hosts: web-1, cwd: '/etc/{{item}}', command: [touch, sshd_config]}")]
+    public void Loop_ThatCannotBeUndoneItemByItem_RunsUnsaved(string loop) =>
+        TeamPlanFixture.Compile(CreateRequest(loop)).Steps.ShouldAllBe(step => !step.SavesChanges);
+
+    [Theory]
+    [InlineData("helm upgrade web /work/chart --set size=2")]
+    [InlineData("helm rollback web 3")]
+    [InlineData("helm uninstall web")]
+    public void HelmChange_IsSaved_ThroughEveryDoor(string command)
+    {
+        var yaml = CreateRequest($"{{cluster: prod-eu, command: {command}}}");
+        Runbook[] runbooks =
+        [
+            yaml.Runbook,
+            yaml.Runbook with { Intent = RunIntent.ForMarkdown },
+            AdHocRunbookBuilder.BuildRunbook(new(command) { Cluster = "prod-eu" }, out _)!,
+        ];
+
+        runbooks.Select(runbook => TeamPlanFixture.Compile(yaml with { Runbook = runbook }).Steps[^1].SavesChanges).ShouldBe([true, true, true]);
+    }
+
     [Fact]
     public void PreapprovedRun_GetsNeither()
     {
         var request = CreateRequest(Edit);
 
-        var plan = TeamPlanFixture.Compile(request with { IsPreapproved = true });
+        var plan = TeamPlanFixture.Compile(request with { OmitsDefaultProtection = true });
 
         plan.Digest.ShouldBe(TeamPlanFixture.Compile(request with { InspectsChanges = false }).Digest);
     }

@@ -50,7 +50,7 @@ public sealed class SingleTargetPreviewTests
     {
         var request = CreateRequest(step);
 
-        var plain = Compile(request with { IsPreapproved = true }).Plan!.Steps.ShouldHaveSingleItem();
+        var plain = Compile(request with { OmitsDefaultProtection = true }).Plan!.Steps.ShouldHaveSingleItem();
         var held = Compile(request).Plan!.Steps.ShouldHaveSingleItem();
 
         (plain.Inspection, plain.OfferedUndo).ShouldBe((null, null));

@@ -52,6 +52,103 @@ public sealed partial class HostApprovalSystemTests
     }
 
     [Fact]
+    public async Task MarkdownBlocks_AfterADirectoryChange_AreHeldToTheirPreviews_WithOneApproval()
+    {
+        await Site.RunOnWebAsync("mkdir -p /srv/page; cd /srv/page; echo mode=old >a.conf; touch old.tmp; chown -R deploy .");
+        var run = await StartPageAsync("APP=page\ncd /srv/$APP", "sed -i s/old/$APP/ a.conf", "rm *.tmp", "cp a.conf b.conf");
+        await Site.WaitForAsync(run, "waiting_for_approval");
+        var review = await Site.RunCliAsync("approvals", $"{run}");
+        TestContext.Current.TestOutputHelper!.WriteLine(review);
+        review.ShouldContain("+mode=page");
+        review.ShouldContain("/srv/page/old.tmp");
+        review.ShouldNotContain("estimate");
+
+        await Site.RunOnWebAsync("touch /srv/page/late.tmp");
+        await Site.ApproveAsync(run, "completed");
+
+        (await Site.RunOnWebAsync("ls /srv/page")).ShouldBe("a.conf\nb.conf\nlate.tmp");
+        await Site.ApproveAsync(await Site.UndoAsync(run), "completed");
+        (await Site.RunOnWebAsync("ls /srv/page; cat /srv/page/a.conf")).ShouldBe("a.conf\nlate.tmp\nold.tmp\nmode=old");
+    }
+
+    [Fact]
+    public async Task MarkdownBlock_InAComputedDirectory_IsHeldToItsList_AndPassesOnItsVariables()
+    {
+        await Site.RunOnWebAsync("mkdir -p /srv/found; cd /srv/found; touch old.tmp; chown -R deploy .");
+        var run = await StartPageAsync("cd \"$(ls -d /srv/foun?)\"", "rm *.tmp\nleft=$(ls | wc -l)", "df . && test \"$left\" = 1");
+        await Site.WaitForAsync(run, "waiting_for_approval");
+        (await Site.RunCliAsync("approvals", $"{run}")).ShouldContain("/srv/found/old.tmp");
+
+        await Site.RunOnWebAsync("touch /srv/found/late.tmp");
+        await Site.ApproveAsync(run, "completed");
+
+        (await Site.RunOnWebAsync("ls /srv/found")).ShouldBe("late.tmp");
+    }
+
+    [Fact]
+    public async Task YamlLoops_ListTheirMatches_AndNestedStepsCanBeUndone()
+    {
+        const string List = "cd /srv/looped; grep -r . . | sort";
+        await Site.RunOnWebAsync("mkdir -p /srv/looped/a /srv/looped/b; cd /srv/looped; echo old | tee a/conf b/conf; touch a/x.tmp b/y.tmp");
+        var run = await Site.StartAsync("""
+            hosts: web-1
+            become: root
+            steps:
+              - {for_each: [a, b], command: "rm /srv/looped/{{item}}/*.tmp"}
+              - for_each: [a, b]
+                steps:
+                  - {cwd: "/srv/looped/{{item}}", command: [sed, -i, s/old/new/, conf]}
+                  - {command: [cp, "/srv/looped/{{item}}/conf", "/srv/looped/{{item}}.copy"]}
+            """);
+        await Site.WaitForAsync(run, "waiting_for_approval");
+        (await Site.RunCliAsync("approvals", $"{run}")).ShouldContain("/srv/looped/b/y.tmp");
+
+        await Site.ApproveAsync(run, "completed");
+        (await Site.RunOnWebAsync(List)).Split("new").Length.ShouldBe(5);
+
+        await Site.ApproveAsync(await Site.UndoAsync(run), "completed");
+        (await Site.RunOnWebAsync(List)).ShouldBe("./a/conf:old\n./b/conf:old");
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task FullDisk_ChangeRunsUnsaved_OnlyUnderAnApprovalThatSaysSo(bool isMarkdown, bool fillsAfterRequest)
+    {
+        const string Edit = "sed -i s/old/new/ /srv/full/a.conf";
+        const string Copies = "/var/tmp/cavra-saved-$(id -u deploy)";
+        const string Fill = $"cat /dev/zero >{Copies}/filler 2>/dev/null || true";
+        await Site.RunOnWebAsync($"""
+            install -d -o deploy -m 700 {Copies}; mkdir -p /srv/full; echo mode=old >/srv/full/a.conf; chown -R deploy /srv/full
+            mount -t tmpfs -o size=4m,mode=700,uid=$(id -u deploy) tmpfs {Copies}
+            {(fillsAfterRequest ? "" : Fill)}
+            """);
+        try
+        {
+            var run = await (isMarkdown ? StartPageAsync(Edit) : Site.StartAsync($"hosts: web-1\nsteps: [{{command: {Edit}}}]"));
+            await Site.WaitForAsync(run, "waiting_for_approval");
+            if (fillsAfterRequest)
+            {
+                (await Site.RunCliAsync("approvals", $"{run}")).ShouldContain("can be undone");
+                await Site.RunOnWebAsync(Fill);
+                await Site.ApproveAsync(run, "waiting_for_approval");
+                (await Site.RunOnWebAsync("cat /srv/full/a.conf")).ShouldBe("mode=old");
+            }
+
+            var review = await Site.RunCliAsync("approvals", $"{run}");
+            review.ShouldMatch("no automatic undo.*(space|full)");
+            review.ShouldNotContain("can be undone");
+            await Site.ApproveAsync(run, "completed");
+            (await Site.RunOnWebAsync("cat /srv/full/a.conf")).ShouldBe("mode=new");
+        }
+        finally
+        {
+            await Site.RunOnWebAsync($"umount {Copies}");
+        }
+    }
+
+    [Fact]
     public async Task YamlDeletion_CannotBeSaved_SaysSoAndAsksOnce()
     {
         await Site.RunOnWebAsync("mkdir -p /srv/large; truncate -s 65M /srv/large/a.dump");
@@ -62,5 +159,15 @@ public sealed partial class HostApprovalSystemTests
 
         await Site.ApproveAsync(run, "completed");
         (await Site.RunOnWebAsync("ls /srv/large")).ShouldBeEmpty();
+    }
+
+    private async Task<long> StartPageAsync(params string[] blocks)
+    {
+        var id = $"rb-{Guid.NewGuid():N}";
+        var file = Path.Combine(Site.Installation.Data.Root, $"{id}.md");
+        var code = string.Concat(blocks.Select(block => $"```sh\n{block}\n```\n\n"));
+        await File.WriteAllTextAsync(file, $"---\nrunbook: {{id: {id}, hosts: signed}}\n---\n# Clean up\n\n{code}");
+        await Site.RunCliAsync("runbook", "apply", file);
+        return await Site.Client.StartSessionAsync(id, id, "prod-standard");
     }
 }

@@ -34,44 +34,44 @@ public sealed partial class HostApprovalSystemTests
     [Fact]
     public async Task Matches_ListChangesInAnAgentsQueue_AsksAgain()
     {
-        await Site.RunOnWebAsync("mkdir -p /srv/spool /srv/sent; echo old >/srv/spool/a; systemd-run -q --unit=stuck sleep 4711");
+        await Site.RunOnWebAsync("mkdir -p /srv/spool /srv/sent; cd /srv/spool; echo old >a; tar cf ../spool.tar a; systemd-run -q --unit=stuck sleep 4711");
         using var http = Site.Installation.CreateClient();
         http.DefaultRequestHeaders.Add("Accept", "application/json, text/event-stream");
         using var body = new StringContent("""
             {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "run_commands", "_meta": {"progressToken": 1}, "arguments": {
               "reason": "disk full", "ticket_id": "LIST-1", "diff": true, "commands": [
-                {"hosts": ["web-1"], "command": "sudo cp /srv/spool/* /srv/sent"},
+                {"hosts": ["web-1"], "command": "sudo tar xf /srv/spool.tar -C /srv/sent"},
                 {"hosts": ["web-1"], "command": "sudo pkill -f 'sleep 4711'"}]}}}
             """, Encoding.UTF8, "application/json");
         var call = http.PostAsync(new Uri("/mcp", UriKind.Relative), body);
-        var run = await FindWaitingRunAsync(call, "sudo cp /srv/spool/* /srv/sent; sudo pkill -f 'sleep 4711'");
+        var run = await FindWaitingRunAsync(call, "sudo tar xf /srv/spool.tar -C /srv/sent; sudo pkill -f 'sleep 4711'");
         (await Site.RunCliAsync("run", "matches", $"{run}")).ShouldMatch(@"1 process .*\n.*user root, unit stuck.service, started 2.*sleep 4711");
-        await Site.RunOnWebAsync("echo new >/srv/spool/b");
+        await Site.RunOnWebAsync("cd /srv/spool; echo new >b.late; tar cf ../spool.tar a b.late");
 
         await Site.ApproveAsync(run, "waiting_for_approval");
 
         (await Site.RunOnWebAsync("ls /srv/sent")).ShouldBeEmpty();
-        (await Site.RunCliAsync("approvals", $"{run}")).ShouldContain("/srv/spool/b");
+        (await Site.RunCliAsync("approvals", $"{run}")).ShouldContain("b.late");
         await Site.RunCliAsync("approve", $"{run}");
         await Site.WaitForAsync(run, "completed");
         (await call).Dispose();
-        (await Site.RunOnWebAsync("ls /srv/sent; pgrep -xf '.*bin/sleep 4711'; true")).ShouldBe("a\nb");
+        (await Site.RunOnWebAsync("ls /srv/sent; pgrep -xf '.*bin/sleep 4711'; true")).ShouldBe("a\nb.late");
     }
 
     [Fact]
     public async Task Matches_ListKeepsChanging_AsksThreeTimes()
     {
-        await Site.RunOnWebAsync("mkdir -p /srv/busy /srv/copies; touch /srv/busy/a /srv/idle.old");
+        await Site.RunOnWebAsync("mkdir -p /srv/busy /srv/copies; touch /srv/busy/a /srv/idle.old; tar cf /srv/busy.tar -C /srv busy");
         using var http = Site.Installation.CreateClient();
         using var started = await http.PostAsJsonAsync("/api/v1/commands", JsonNode.Parse("""
-            {"command": "sudo rm /srv/idle.*; sudo cp /srv/busy/* /srv/copies; sudo touch /srv/copied", "hosts": ["web-1"], "diff": true}
+            {"command": "sudo rm /srv/idle.*; sudo tar xf /srv/busy.tar -C /srv/copies", "hosts": ["web-1"], "diff": true}
             """));
         var run = JsonNode.Parse(await started.Content.ReadAsStringAsync())!["session_id"]!.GetValue<long>();
 
         for (var round = 0; round < 3; round++)
         {
             await Site.WaitForAsync(run, "waiting_for_approval");
-            await Site.RunOnWebAsync($"touch /srv/busy/{round}");
+            await Site.RunOnWebAsync($"touch /srv/busy/{round}; tar cf /srv/busy.tar -C /srv busy");
             await Site.RunCliAsync("approve", $"{run}");
         }
 

@@ -6,7 +6,7 @@ internal enum BusyJobKind
     /// <summary>It equals the plain run, and asks again only if its directory was replaced.</summary>
     Whole,
 
-    /// <summary>It equals the plain run, and asks again before it removes anything that was not shown.</summary>
+    /// <summary>It never asks again. It spares what was not shown, unless its list says that it includes later files.</summary>
     Dependent,
 
     /// <summary>It never asks again, and spares what was not shown.</summary>

@@ -66,6 +66,8 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     [InlineData("mkdir d; touch d/a a.1", "rm -r @/a.* @/d", "touch d/new a.2", "a.2", true)]
     [InlineData("touch a.1 b.1", "rm @/a.* && rm @/b.* && df @", "touch a.2", "a.2", true)]
     [InlineData("touch a", "find @ -type f -exec rm {} \\;", "touch b", "b", true)]
+    [InlineData("touch a.tmp", "cd @; touch x.conf; rm *.tmp; mkfifo pipe", "touch b.tmp", "b.tmp pipe x.conf", true)]
+    [InlineData("mkdir d; touch d/a", "rm @/d/* && touch @/next", "touch d/b", "d d/b next", true)]
     [InlineData("mkdir -p a/b/c d/e", "find @ -type d -empty -delete", "mkdir d/new", "d d/new", true)]
     public async Task Deletion_HostChanges_KeepsAndReportsTheRest(string setup, string command, string change, string left, bool succeeds)
     {
@@ -88,9 +90,9 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     [InlineData("mkfifo @/pipe; rm -rf @/d", 3, "mv d e; mv out d", true)]
     [InlineData("rm @/d/* && touch @/next", 2, "rm d/a", false)]
     [InlineData("cp -r @/d @/out", 3, "touch d/c", false)]
-    [InlineData("cp -r @/d/. @", 3, "touch d/a.tgz", true)]
-    [InlineData("cp -r @/d/* @/out", 2, "touch d/c", true)]
-    [InlineData("cp @/d/* @/out && touch @/next", 2, "touch d/c", true)]
+    [InlineData("cp -r @/d/. @", 3, "touch d/a.tgz", false)]
+    [InlineData("cp -r @/d/* @/out", 2, "touch d/c", false)]
+    [InlineData("cp -r @/d/* @/out", 2, "mv out other; ln -s other out", true)]
     [InlineData("tar xzf @/a.tgz -C @/out", 3, "true", false)]
     [InlineData("tar xzf @/a.tgz -C @/out", 3, "echo other >d/a; tar czf a.tgz d", true)]
     public async Task OtherCommand_StartsOnlyIfItsListIsUnchanged(string command, int count, string change, bool isRefused)
@@ -127,15 +129,15 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
     [InlineData("cp @/d/* @/out && rm -r @/d", "a late")]
     [InlineData("mv @/d/* @/out && rm -r @/d", "a late")]
     [InlineData("gzip @/d/* && cp @/d/*.gz @/out && rm -r @/d", "a.gz late.gz")]
-    public async Task PerFileCommand_BeforeADeletion_AsksAgainAndLosesNoLateFile(string command, string kept)
+    [InlineData("rm @/d/* && rmdir @/d && touch @/out/new", "new")]
+    public async Task LaterCommandNeedsEveryFile_ListSaysSo_AndALateFileIsIncluded(string command, string kept)
     {
         await using var rig = await PreviewAsync("mkdir d out; touch d/a", command);
+        rig.Matches.Lists[0].Summary.ShouldContain("includes the files that arrive");
         await rig.ShellAsync("touch d/late");
 
-        (await rig.RunAsync(2)).Reason.ShouldBe(StepReason.DigestMismatch, rig.Output);
-
-        await rig.RunAsync(1);
         (await rig.RunAsync(2)).Outcome.ShouldBe(StepOutcome.Succeeded, rig.Output);
+
         (await rig.ShellAsync("ls out")).ReplaceLineEndings(" ").Trim().ShouldBe(kept);
     }
 
@@ -148,21 +150,6 @@ public sealed class HostProbeTests(SandboxFixture sandbox, ChangeHostsFixture fi
         await using var rig = await PreviewAsync("mkdir d; echo >d/a", command);
 
         rig.Matches.Lists.ShouldHaveSingleItem().Summary.ShouldStartWith(summary);
-    }
-
-    [SshHostsFact]
-    public async Task DeletionBeforeAnotherChange_LogKeepsGrowing_AsksOnceMore()
-    {
-        await using var rig = await PreviewAsync("mkdir d; touch d/a d/log", "rm @/d/* && rmdir @/d");
-        await rig.ShellAsync("echo 1 >>d/log");
-        (await rig.RunAsync(2)).Reason.ShouldBe(StepReason.DigestMismatch);
-        (await rig.ShellAsync(ListFiles)).Trim().ShouldBe("d d/a d/log");
-        await rig.RunAsync(1);
-        await rig.ShellAsync("echo 2 >>d/log");
-
-        (await rig.RunAsync(2)).Detail.ShouldBeNull();
-
-        (await rig.ShellAsync(ListFiles)).ShouldBeEmpty();
     }
 
     [SshHostsFact]

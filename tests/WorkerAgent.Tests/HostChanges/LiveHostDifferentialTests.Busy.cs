@@ -64,6 +64,7 @@ public sealed partial class LiveHostDifferentialTests
         rig.Plan("root", scripts.Select((script, index) => FormatBusyStep(script, hasPreview: index == 0))).ShouldBeNull();
         await host.RunAsync(BusyTreeGenerator.Setup);
         (await rig.RunAsync(1)).Detail.ShouldBeNull();
+        var includesLateFiles = rig.Matches.Lists[0].Summary.Contains("includes the files that arrive", StringComparison.Ordinal);
         await host.RunAsync($"cd {BusyTreeGenerator.Root}\n{disturbance}");
         var result = await rig.RunAsync(2);
         var hasAskedAgain = result.Reason == StepReason.DigestMismatch;
@@ -79,14 +80,18 @@ public sealed partial class LiveHostDifferentialTests
         var left = await host.RunAsync(ListBusyTree);
         _outcomes.Add($"{kind}, asked again: {hasAskedAgain}, equal: {left == plain}");
 
-        plain.Split('\n').Except(left.Split('\n')).ShouldBeEmpty();
+        var hasSpared = disturbance.Length > 0 && rig.Output.Contains("kept: ", StringComparison.Ordinal);
+
+        // A spared file can make the next command fail, or take another place.
+        if (kind != BusyJobKind.Dependent || !hasSpared)
+            plain.Split('\n').Except(left.Split('\n')).ShouldBeEmpty();
         if (kind == BusyJobKind.Whole)
             hasAskedAgain.ShouldBe(disturbance.Contains(BusyTreeGenerator.Replacement, StringComparison.Ordinal));
-        else if (!hasAskedAgain)
+        else if (!includesLateFiles)
             start.Split('\n').Where(line => line.Contains(":late ", StringComparison.Ordinal)).Except(left.Split('\n')).ShouldBeEmpty();
-        if (kind == BusyJobKind.Cleanup)
+        if (kind != BusyJobKind.Whole)
             hasAskedAgain.ShouldBeFalse();
-        if (kind == BusyJobKind.Cleanup && disturbance.Length > 0 && rig.Output.Contains("kept: ", StringComparison.Ordinal))
+        if (kind != BusyJobKind.Whole && !includesLateFiles && hasSpared)
             return;
         left.ShouldBe(plain);
         result.ExitCode.ShouldBe(exitCode, result.Detail);

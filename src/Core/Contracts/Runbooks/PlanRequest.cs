@@ -86,8 +86,8 @@ public sealed record PlanRequest
     /// <summary>The schedule, webhook or grant for which the sealed values among the inputs were stored. Null if none can be used.</summary>
     [Id(1310)] public string? SecretOwner { get; init; }
 
-    /// <summary>Whether no person approves the run itself, so that it gets only the previews and saved copies that its steps ask for.</summary>
-    [Id(1400)] public bool IsPreapproved { get; init; }
+    /// <summary>Whether the run gets only the previews and saved copies that its steps ask for, as under a standing approval.</summary>
+    [Id(1400)] public bool OmitsDefaultProtection { get; init; }
 
     /// <summary>Returns the request with the ticket that it has in the selected environment.</summary>
     public PlanRequest WithTicketFor(TargetEnvironment environment) =>
@@ -134,6 +134,6 @@ public sealed record PlanReply
     /// <summary>The names of the runbook's secret inputs, whose values must not be stored or shown.</summary>
     [Id(1310)] public ImmutableArray<string> SecretInputs { get; init; }
 
-    /// <summary>Whether the plan was requested with <see cref="PlanRequest.IsPreapproved"/>.</summary>
-    [Id(1400)] public bool IsPreapproved { get; init; }
+    /// <summary>Whether the plan was requested with <see cref="PlanRequest.OmitsDefaultProtection"/>.</summary>
+    [Id(1400)] public bool OmitsDefaultProtection { get; init; }
 }

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Sessions;
 /// <param name="Action">Whether the step is proven to only read, or is treated as a change.</param>
 /// <param name="Reversal">How a change can be reversed: exactly, in its state only, in part, by a written command, or not at all.</param>
 /// <param name="Preview">Whether the step's preview shows everything that it will change.</param>
-/// <param name="Users">The users that the command switches to, or else its configured logins. Empty for a step on the worker.</param>
+/// <param name="Users">The users that the command switches to, and its logins if a part runs as them. Empty for a step on the worker.</param>
 [GenerateSerializer, Alias("cavra.step-effect"), Immutable]
 public sealed record StepEffect(EffectAction Action, Reversal Reversal, PreviewCoverage Preview, ImmutableArray<string> Users)
 {

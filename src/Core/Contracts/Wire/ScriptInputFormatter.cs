@@ -28,6 +28,15 @@ public static partial class ScriptInputFormatter
         return script.StartsWith("#!", StringComparison.Ordinal) ? script.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
     }
 
+    /// <summary>Returns the offset that follows the assignments of the generated variables.</summary>
+    public static int GetBodyStart(string script)
+    {
+        var start = GetCodeStart(script);
+        while (Assignment.Match(script, start) is { Success: true } assignment)
+            start += assignment.Length;
+        return start;
+    }
+
     /// <summary>Also removes <see cref="SandboxHeader"/>, unless the script is from a runbook, whose author has written that line.</summary>
     public static string RemoveHeader(string script, string runbookId) =>
         runbookId == Runbooks.AdHocCommand.RunbookId && script.StartsWith(SandboxHeader, StringComparison.Ordinal)

@@ -58,5 +58,5 @@ internal readonly record struct PlanReplyCacheKey(
     bool IsSigned,
     bool IsScheduled,
     bool IsUnattended = false,
-    bool IsPreapproved = false
+    bool OmitsDefaultProtection = false
 );

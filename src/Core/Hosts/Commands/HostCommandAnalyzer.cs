@@ -14,7 +14,7 @@ namespace Cavra.Actors.Hosts.Commands;
 /// </summary>
 public static class HostCommandAnalyzer
 {
-    private const string DefaultDirectory = "/work";
+    internal const string DefaultDirectory = "/work";
 
     /// <summary>The explanation for a command that lacks only quotes.</summary>
     public const string QuotingAdvice = "the host's shell can expand a wildcard in its expression. "

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Programs;
 using Cavra.Actors.Sessions;
 
@@ -17,12 +18,37 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
 
     /// <summary>The code that enters the current directory, or null if that is unknown.</summary>
     private string? _enterDirectory = "";
+
+    /// <summary>The current directory as a path of <see cref="PathPatternReader"/>, or null if it is unknown.</summary>
+    private string? _directory = isInner ? null : PathPatternReader.StartDirectory;
     private bool _isDirectoryConditional;
     private bool _hasOtherChanges;
     private bool _hasUnreadableShell;
 
-    public static ProbedCommand Collect(HostCommand command, ProgramSet programs) =>
-        new MatchCollector(command, programs, isInner: false).ReadStatements();
+    private string? KnownDirectory => _enterDirectory is null ? null : _directory;
+
+    public static ProbedCommand Collect(HostCommand command, ProgramSet programs)
+    {
+        var whole = new MatchCollector(command, programs, isInner: false).ReadStatements();
+        return whole.NeedsList ? whole : AddItemCalls(whole, command, programs);
+    }
+
+    /// <summary>A loop's script assigns each item to the same variable in a subshell, so its matches can be listed only item by item.</summary>
+    private static ProbedCommand AddItemCalls(ProbedCommand whole, HostCommand command, ProgramSet programs)
+    {
+        if (command.SplitSubshells(MaxCalls) is not [_, _, ..] scripts)
+            return whole;
+        var items = scripts.Select(script => HostCommand.Read(script, []).GetMatches(programs)).ToList();
+        var calls = items.SelectMany(item => item.Calls).Where(call => call is { IsObvious: false, UsesDocker: false, IsAlsoCompared: false })
+            .Select(call => call with { Enforcement = MatchEnforcement.Estimate, Site = call.Site with { Start = null } })
+            .ToImmutableArray();
+        if (calls.IsEmpty || !FitsInScript(calls))
+            return whole;
+        return whole with { Calls = calls, HasOtherChanges = items.Exists(item => item.HasOtherChanges) };
+    }
+
+    private static bool FitsInScript(IReadOnlyList<ProbeCall> calls) =>
+        calls.Count <= MaxCalls && calls.SelectMany(call => call.Arguments).Sum(word => word.Code.Length) <= MaxScriptLength;
 
     /// <summary>Other options can turn off wildcards.</summary>
     private static bool IsHarmlessSet(UnexpandedCommand set) =>
@@ -34,6 +60,13 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
             return ProbedCommand.Unknown.Impacts;
         return HostCommandAnalyzer.ListImpacts(new() { Argv = [call.Program, .. call.Arguments.Select(word => word.Text)] });
     }
+
+    /// <summary>Returns whether only exports such as <c>APP</c> keep a file tool from being listed.</summary>
+    private static bool HasOnlyUnrelatedVariables(ProgramCall call) => !call.IsPlain
+        && call.Variables.All(name => ReadOnlyVariableRules.IsIgnoredByShell(name, []) && !ReadOnlyVariableRules.IsProgramName(name));
+
+    private static ImmutableArray<HostImpact> AddPaths(ImmutableArray<HostImpact> impacts, ImmutableArray<string> paths) =>
+        paths.IsDefault ? impacts : [.. impacts.Select(impact => impact with { Paths = paths })];
 
     private ProbedCommand ReadStatements()
     {
@@ -49,8 +82,7 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
             impactCounts.AddRange(Enumerable.Repeat(_impacts.Count, _calls.Count - impactCounts.Count));
         }
 
-        var codeLength = _calls.SelectMany(call => call.Arguments).Sum(word => word.Code.Length);
-        if (_hasUnreadableShell || _calls.Count > MaxCalls || codeLength > MaxScriptLength)
+        if (_hasUnreadableShell || !FitsInScript(_calls))
             return ProbedCommand.Unknown;
         var calls = _calls.Zip(impactCounts, (call, count) => call with { LaterImpacts = [.. _impacts.Skip(count)] });
         return new(_text, [.. calls], _hasOtherChanges) { Impacts = [.. _impacts] };
@@ -61,7 +93,7 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
         foreach (var path in statement.OutputPaths)
         {
             if (path is not { CanBeRebuilt: true, Literal: "/dev/null" or "/dev/stdout" or "/dev/stderr" })
-                AddUnlisted([new(HostImpacts.Content, path.PathStart)]);
+                AddUnlisted(AddPaths([new(HostImpacts.Content, path.PathStart)], ChangedPaths.FromWords([path], KnownDirectory)));
         }
     }
 
@@ -84,7 +116,7 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
             return;
         if (AptProgram.ReadIndirect(typed.Words.Select(word => word.Literal)) is { } indirect)
             Add(indirect);
-        AddUnlisted(ListImpacts(call));
+        AddUnlisted(AddPaths(ListImpacts(call), call is null ? default : ChangedPaths.FromCall(call, KnownDirectory)));
     }
 
     private bool TryAddListing(HostStatement statement, ProgramCall call)
@@ -98,13 +130,17 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
             return true;
         }
 
-        var listing = program?.ReadMatches(call);
+        var skipsVariables = programs >= ProgramSet.PerFile && program is FileProgram or FindProgram && HasOnlyUnrelatedVariables(call);
+        var listing = program?.ReadMatches(skipsVariables ? call with { Variables = [] } : call);
         if (listing is null or { IsObvious: true, Enforcement: MatchEnforcement.Compared })
             return false;
         if (listing.ListsProducer)
             call = call.Producer!.SkipEnvironment()!;
-        Add(listing with { Site = CreateSite(statement, call), Programs = program!.GetSet(call) });
-        _impacts.AddRange(listing.Impacts);
+        var paths = ChangedPaths.FromWords(listing.Operands, KnownDirectory);
+        var neededSet = skipsVariables ? ProgramSet.PerFile : program!.GetSet(call);
+        Add(listing with { Site = CreateSite(statement, call), Programs = neededSet, Paths = paths });
+        var changesOnlyOperands = listing.Impacts.All(each => each.Kind is HostImpacts.Deletion or HostImpacts.Metadata);
+        _impacts.AddRange(AddPaths(listing.Impacts, changesOnlyOperands ? paths : ChangedPaths.FromCall(call, KnownDirectory)));
         return true;
     }
 
@@ -129,7 +165,7 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
     {
         call = call with
         {
-            IsDisturbed = call.IsDisturbed || _impacts.Exists(call.IsDisturbedBy),
+            IsDisturbed = call.IsDisturbed || _impacts.Exists(call.IsChangedBy),
             FollowsChanges = call.FollowsChanges || _impacts.Exists(impact => impact.Kind != HostImpacts.Service),
         };
         if (call.IsDisturbed || call is { Enforcement: MatchEnforcement.Limited, Site.Start: null })
@@ -165,8 +201,13 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
         _isDirectoryConditional |= statement.Joiner is not null;
         var isCertain = _enterDirectory is not null && statement is { IsNested: false, IsPiped: false, Joiner: not "||" };
         if (isCertain && call is { Program: "cd", Arguments: [{ IsComputed: false, Start: [not '-', ..] } directory] })
+        {
             _enterDirectory += $"cd {directory.Code} && ";
+            _directory = ChangedPaths.FromWords([directory], _directory) is { IsDefault: false } paths ? paths[0] : null;
+        }
         else
+        {
             _enterDirectory = null;
+        }
     }
 }

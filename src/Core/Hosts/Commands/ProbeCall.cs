@@ -28,6 +28,12 @@ internal sealed record HostImpact(HostImpacts Kind, string PathStart = "")
     /// <summary>Whether this deletes the matches of a wildcard or a search, which does not rely on an earlier deletion.</summary>
     public bool IsCleanup { get; init; }
 
+    /// <summary>The affected paths, as <see cref="ChangedPaths"/> describes them.</summary>
+    public ImmutableArray<string> Paths { get; init; } = PathStart.Length == 0 ? default : [PathStart.TrimEnd('/') + "*"];
+
+    public static IEnumerable<HostImpact> ListForStep(PlannedStep step) =>
+        HostCommandAnalyzer.ReadMatches(step.Command).Impacts.Select(impact => impact with { Paths = ChangedPaths.Anchor(impact.Paths, step) });
+
     public bool Overlaps(string start) =>
         start.StartsWith(PathStart, StringComparison.Ordinal) || PathStart.StartsWith(start, StringComparison.Ordinal);
 }
@@ -80,6 +86,9 @@ public sealed record ProbeCall(
     /// <summary>Whether the list is the output of the call before the pipe, and so needs that call's user.</summary>
     internal bool ListsProducer { get; init; }
 
+    /// <summary>Whether a file can join the matches at any time. A check of the list would then keep a busy directory from ever passing.</summary>
+    public bool TakesNewFiles => EmptiesDirectory || IsLimitedPerFile;
+
     public bool IsSignal => Impacts is [{ Kind: HostImpacts.Signal }];
 
     public bool IsDeletion => Impacts is [{ Kind: HostImpacts.Deletion }, ..];
@@ -116,29 +125,61 @@ public sealed record ProbeCall(
     /// <summary>The texts with which the listed paths start.</summary>
     internal ImmutableArray<string> PathStarts { get; init; } = [""];
 
+    /// <summary>The words that name the listed paths and their destination, or a default array.</summary>
+    internal ImmutableArray<HostWord> Operands { get; init; }
+
+    /// <summary>The <see cref="Operands"/> in their directory, as <see cref="ChangedPaths"/> describes them.</summary>
+    internal ImmutableArray<string> Paths { get; init; }
+
+    /// <summary>Whether a deletion takes everything in a directory, whatever its name or age.</summary>
+    internal bool EmptiesDirectory { get; init; }
+
+    /// <summary>Whether the call copies whole trees, which it can only do as typed.</summary>
+    public bool CopiesTrees { get; init; }
+
     internal ProbeSite Site { get; init; } = new();
 
+    private bool IsLimitedPerFile => PerFile is not null && Enforcement == MatchEnforcement.Limited;
+
+    private bool IsSelective =>
+        !EmptiesDirectory && (Impacts[0].IsCleanup || (!Operands.IsDefault && Operands.Any(operand => operand.HasWildcard)));
+
     /// <summary>Returns whether the rest of the command or run may rely on this limited call having reached every match.</summary>
-    public bool HasDependents(IEnumerable<PlannedStep> laterSteps, string host)
+    /// <param name="owner">The step of the call.</param>
+    public bool HasDependents(PlannedStep owner, IEnumerable<PlannedStep> laterSteps, string host)
     {
         var changes = laterSteps.Where(step => step.IsChange);
         if (IsSignal)
             return !LaterImpacts.IsEmpty || changes.Any();
+
+        var anchored = ChangedPaths.Anchor(Paths, owner);
+        var ownImpacts = LaterImpacts.Where(impact => !ChangedPaths.AreApart(Paths, impact.Paths));
         var stepImpacts = changes.Where(step => step.HostNames.Contains(host))
-            .SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts)
-            .Where(impact => PathStarts.Any(impact.Overlaps));
+            .SelectMany(HostImpact.ListForStep)
+            .Where(impact => PathStarts.Any(impact.Overlaps) && !ChangedPaths.AreApart(anchored, impact.Paths));
+
         // Even a cleanup could delete the only copy of a skipped file, and a restart could load half of a release.
         if (PlacesFiles)
-            return LaterImpacts.Concat(stepImpacts).Any();
+            return ownImpacts.Concat(stepImpacts).Any();
+
+        // A file that a selective deletion keeps could as well have arrived just after it.
         if (IsDeletion)
-            return LaterImpacts.Concat(stepImpacts.Where(impact => impact.Kind is not (HostImpacts.Service or HostImpacts.Signal)))
-                .Any(impact => !impact.IsCleanup);
-        return Programs == ProgramSet.PerFile && LaterImpacts.Concat(stepImpacts)
+        {
+            var impacts = ownImpacts.Concat(stepImpacts.Where(impact => impact.Kind is not (HostImpacts.Service or HostImpacts.Signal)));
+            return !IsSelective && impacts.Any(impact => !impact.IsCleanup);
+        }
+
+        return IsLimitedPerFile && ownImpacts.Concat(stepImpacts)
             .Any(impact => impact is { Kind: HostImpacts.Deletion, IsCleanup: false } && PathStarts.Any(impact.Overlaps));
     }
 
     public bool DependsOnStep(PlannedStep step) => HostCommandAnalyzer.ReadMatches(step.Command).Impacts.Any(IsDisturbedBy);
 
+    internal ProbeCall InStep(PlannedStep step) => this with { Paths = ChangedPaths.Anchor(Paths, step) };
+
+    internal bool IsChangedBy(HostImpact impact) => IsDisturbedBy(impact) && !ChangedPaths.AreApart(Paths, impact.Paths);
+
+    /// <summary>Compares only the starts of paths. It decides the order of numbered previews, which must stay as it is.</summary>
     internal bool IsDisturbedBy(HostImpact impact) =>
         (IsIndependent ? DependsOn : DependsOn | HostImpacts.Unknown).HasFlag(impact.Kind) && PathStarts.Any(impact.Overlaps);
 }

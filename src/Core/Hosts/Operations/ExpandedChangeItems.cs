@@ -17,6 +17,8 @@ internal static class ExpandedChangeItems
     /// <summary>Returns whether a host restores the item through descriptors, so that root can do that in another user's directory.</summary>
     public static bool IsTree(HostChangeItem item) => item.Action is Permissions or AllPermissions or Extraction;
 
+    public static bool IsRecursive(HostChangeItem item) => item.Action == AllPermissions;
+
     public static HostChangeItem ToItem(HostOperation operation)
     {
         var target = operation.Target;

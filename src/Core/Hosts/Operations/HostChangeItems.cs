@@ -67,19 +67,23 @@ public static class HostChangeItems
     /// <summary>Returns whether the step starts only if hosts can save it, because its author has asked for a verified diff.</summary>
     public static bool HasRequiredDiff(PlannedStep step) => step is { Preview.IsAuto: true, HostChange: { Probe: null, IsDiffOptional: false } };
 
-    /// <summary>Returns whether the step's offered undo covers whatever its wildcards match when the hosts save them.</summary>
-    public static bool OffersUndoOfMatches(PlannedStep step) => step is { OfferedUndo: not null, HostChange: { IsExpandedOnHost: true } change }
+    /// <summary>Returns whether the step's undo covers whatever its wildcards match when the hosts save them.</summary>
+    public static bool SavesMatches(PlannedStep step) => step is { SavesChanges: true, Undo: null, HostChange: { IsExpandedOnHost: true } change }
         && change.Items.Any(item => item.IsChangedPath && PathPatternReader.HasWildcard(item.Target + item.Source));
 
-    /// <summary>Returns whether an offered undo can lack a file that arrives between the saving and a command that is held to no list.</summary>
+    /// <summary>
+    /// Returns whether the command can reach a file that arrives after the saving. A diff or a compared list is checked before the saving, so
+    /// only a call that is limited to its list cannot.
+    /// </summary>
     public static bool MayMissLateFiles(PlannedStep step)
     {
-        if (!OffersUndoOfMatches(step))
+        if (step is not { SavesChanges: true, HostChange: { } change })
             return false;
-        if (step.HostChange!.Probe is not { } probe)
-            return step.Inspection is not { IsBinding: true };
-        var command = HostCommandAnalyzer.ReadMatches(probe);
-        return !probe.EstimatedCalls.IsEmpty || command.Calls.Any(call => call.Enforcement == MatchEnforcement.Estimate);
+        if (change.Items.Any(ExpandedChangeItems.IsRecursive))
+            return true;
+        if (!SavesMatches(step))
+            return false;
+        return change.Probe is not { EstimatedCalls.IsEmpty: true } probe || HostCommandAnalyzer.ReadMatches(probe).Calls.Any(MayReachLateFiles);
     }
 
     /// <summary>Tells approvers what a step's automatic rollback covers.</summary>
@@ -97,6 +101,13 @@ public static class HostChangeItems
             .. MayMissLateFiles(step) ? ["A file that appears while the command starts is not saved."] : Array.Empty<string>(),
         ];
     }
+
+    private static bool MayReachLateFiles(ProbeCall call) => call.Enforcement switch
+    {
+        MatchEnforcement.Limited => false,
+        MatchEnforcement.Compared => call.Arguments.Any(word => word.HasWildcard),
+        _ => true,
+    };
 
     private static bool IsOnlyOffered(PlannedStep step) =>
         step is { Rollback.IsOnlyOffered: true } or { OfferedUndo: not null, HostChange: not null };

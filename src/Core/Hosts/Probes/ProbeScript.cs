@@ -7,6 +7,7 @@ using Cavra.Actors.Hosts.Pipelines;
 using Cavra.Actors.Hosts.Privacy;
 using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Hosts.Scripts;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Hosts.TrailingReads;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -59,7 +60,10 @@ public static class ProbeScript
         }
 
         text = PullCheckScript.AddChecks(text, script => ValueReportScript.AddReports(step, ProgressMarkScript.AddMarks(step, script)));
-        return ReplaceCommand(step, functions.Append(PromptHooks.AddCalls(step, PipelineCheckScript.AddChecks(step, text))).ToString());
+        text = PromptHooks.AddCalls(step, PipelineCheckScript.AddChecks(step, text));
+        if (step.Terminal is { Line: null, Saves: { IsEmpty: false } saves })
+            text = ShellCaptureScript.AddNestedSnapshots(text, saves);
+        return ReplaceCommand(step, functions.Append(text).ToString());
     }
 
     private static string FormatLibrary(IEnumerable<ProbeCall> calls, PlannedStep step)

@@ -47,6 +47,8 @@ internal sealed class CopyProgram() : FileProgram(Tables)
         {
             Function = "placed",
             Arguments = [destination, .. call.Arguments],
+            Operands = call.Operands.Add(destination),
+            CopiesTrees = program == "cp" && isRecursive,
             PathStarts = call.PathStarts.Add(destination.PathStart),
             Impacts = [new(HostImpacts.Content, destination.PathStart), .. sourceImpacts],
             IsObvious = !isRecursive && operands.All(path => path.Literal is ['/', ..]) && operands[0].Literal is not [.., '/'],

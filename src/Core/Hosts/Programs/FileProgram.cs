@@ -19,6 +19,7 @@ internal abstract class FileProgram(Dictionary<string, OptionTable> tables) : IH
     public static ProbeCall CreateListing(string action, string scan, ImmutableArray<HostWord> paths, HostImpacts impact, string flags = "") =>
         new(action, "entries", "match-files", "files", [HostWord.FromText(scan), HostWord.FromText(flags), .. paths], MatchEnforcement.Compared)
         {
+            Operands = paths,
             PathStarts = [.. paths.Select(path => path.PathStart)],
             Impacts = [.. paths.Select(path => new HostImpact(impact, path.PathStart.TrimEnd('/')))],
             DependsOn = HostImpacts.Content | HostImpacts.Deletion | HostImpacts.Service | HostImpacts.Signal,

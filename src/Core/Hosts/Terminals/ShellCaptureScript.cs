@@ -39,6 +39,9 @@ public static partial class ShellCaptureScript
     // A script's own EXIT trap replaces the one above.
     private const string Epilogue = "\n\n{ cavra_exit=$?; cavra_save || :; } 2>/dev/null; exit \"$cavra_exit\"\n";
 
+    /// <summary>The placeholder for the nonce in a script that is built before its call.</summary>
+    private const string PendingNonce = "_pending_nonce_";
+
     /// <summary>Returns the bytes that start a snapshot.</summary>
     public static byte[] GetBeginMarker(string nonce) => Encoding.ASCII.GetBytes($"\0cavra{nonce}-state\0");
 
@@ -50,6 +53,9 @@ public static partial class ShellCaptureScript
     {
         if (names.IsDefaultOrEmpty || !command.Shell)
             return command;
+        if (command.Argv[0].Contains(PendingNonce, StringComparison.Ordinal))
+            return command with { Argv = [command.Argv[0].Replace(PendingNonce, nonce, StringComparison.Ordinal)] };
+
         var (script, savesAll) = (command.Argv[0], names.Contains(ShellVariable.Any));
         var listed = names.Where(name => name != ShellVariable.Umask && ShellVariableRules.CanCarry(name));
         var listNames = $"command printf '%s\\n' {string.Join(' ', listed)}" + (savesAll ? "; " + SelectCode(command, "compgen -v", "set") : "");
@@ -61,6 +67,10 @@ public static partial class ShellCaptureScript
         var mayReplaceTrap = savesAll || script.Contains("trap", StringComparison.Ordinal);
         return ShellRestoreScript.InsertAfterShebang(mayReplaceTrap ? script + Epilogue : script, prologue + "\n");
     }
+
+    /// <summary>Adds the snapshots to a script that a launcher runs in a separate shell. <see cref="AddSnapshots"/> then completes them.</summary>
+    internal static string AddNestedSnapshots(string script, ImmutableArray<string> names) =>
+        AddSnapshots(new() { Argv = [AdHocScript.Header + script], Shell = true }, names, PendingNonce).Argv[0][AdHocScript.Header.Length..];
 
     /// <summary>A script with the default shell learns only on its host whether it runs in bash.</summary>
     private static string SelectCode(StepCommand command, string bash, string posix)

@@ -22,9 +22,15 @@ public static class ShellRestoreScript
     {
         if (variables.IsEmpty)
             return command;
-        // Change the directory first, because that sets OLDPWD.
-        var lines = variables.OrderBy(v => v.Name != ShellVariable.Directory).Select(v => FormatAssignment(v) + "\n");
-        return InsertAfterShebang(command.Shell ? command.Argv[0] : FormatArguments(command.Argv), string.Concat(lines));
+        return InsertAfterShebang(command.Shell ? command.Argv[0] : FormatArguments(command.Argv), FormatState(variables));
+    }
+
+    /// <summary>Returns the command with the state as part of its text. Approvers see input values in place only if those come first.</summary>
+    internal static StepCommand WriteState(StepCommand command, ImmutableArray<ShellVariable> variables)
+    {
+        if (command is not { Shell: true, Argv: [var script] } || variables.IsEmpty)
+            return PrependState(command, variables);
+        return command with { Argv = [script.Insert(ScriptInputFormatter.GetBodyStart(script), FormatState(variables))] };
     }
 
     /// <summary>Returns a script command with the text inserted at its start. The lines that choose its shell remain first.</summary>
@@ -43,6 +49,10 @@ public static class ShellRestoreScript
         ShellQuoting.FormatCommand(
             argv.SetItem(0, argv[0] switch { "echo" => "/bin/echo", "printf" or "test" => "/usr/bin/" + argv[0], var other => other }));
 
+    // Change the directory first, because that sets OLDPWD.
+    private static string FormatState(ImmutableArray<ShellVariable> variables) =>
+        string.Concat(variables.OrderBy(v => v.Name != ShellVariable.Directory).Select(v => FormatAssignment(v) + "\n"));
+
     private static string FormatPush(string directory) => $"pushd -n -- {ShellQuoting.QuoteAlways(directory)} >/dev/null";
 
     internal static string FormatAssignment(ShellVariable variable)
@@ -53,6 +63,7 @@ public static class ShellRestoreScript
             // These two lines exist only in plans. They make policy assume the worst about names that are not known yet.
             { Name: ShellVariable.Any, Value: HiddenCodeMarker } => ". \"$cavra_earlier_steps\"",
             { Name: ShellVariable.Any } => "export \"$cavra_earlier_steps\"",
+            { Name: ShellVariable.Directory, Value: ['~', '/', .. var path] } => $"cd ~/{ShellQuoting.QuoteAlways(path)} || exit",
             { Name: ShellVariable.Directory, Value: { } directory } => $"cd {ShellQuoting.QuoteAlways(directory)} || exit",
             { Name: ShellVariable.Umask, Value: { } mask } => $"umask {ShellQuoting.Quote(mask)}",
             { Name: ShellVariable.Stack } => string.Join('\n', ShellStates.GetPlainValues(variable).Reverse().Select(FormatPush)),

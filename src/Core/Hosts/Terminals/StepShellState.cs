@@ -51,6 +51,14 @@ public static class StepShellState
         };
     }
 
+    /// <summary>Returns whether the step's command starts with a state that is not part of its text.</summary>
+    public static bool ReceivesState(PlannedStep step) =>
+        step.HasOutsideState && step.Terminal is not { Line: null, Scope: null, Sources.IsEmpty: true };
+
+    /// <summary>Returns whether an earlier step computes the step's directory, and none of its variables.</summary>
+    public static bool ReceivesOnlyDirectory(PlannedStep step) =>
+        step.Terminal is { Line: null, Scope: null, Expected: [{ Name: ShellVariable.Directory }] };
+
     /// <summary>Returns one copy of the step for each distinct state of its hosts, so that policy can evaluate every variant.</summary>
     public static IEnumerable<PlannedStep> SplitByState(PlannedStep step) => step.Terminal is not { } terminal ? [step]
         : ShellStates.GetMachines(step)

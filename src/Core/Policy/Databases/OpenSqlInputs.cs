@@ -26,7 +26,7 @@ public static class OpenSqlInputs
     {
         InputsJson = request.InputsJson.SetItems(names.Select(name => KeyValuePair.Create(name, PlaceholderJson))),
         IsForFutureRuns = true,
-        IsPreapproved = true,
+        OmitsDefaultProtection = true,
     };
 
     /// <summary>Returns whether two plans of one request can differ only in their open inputs.</summary>

@@ -39,8 +39,8 @@ public sealed record CompileRequest : PlanningRequest
     /// <inheritdoc cref="RunbookDocument.FollowsAuthor"/>
     public bool WasSavedAsWritten { get; init; }
 
-    /// <summary>Whether <c>on_failure</c> applies as written, and a missing rollback makes a step irreversible.</summary>
-    internal bool FollowsAuthor => WasSavedAsWritten && Policy.Settings.FollowsAuthors && Profile == EnvironmentProfile.ProdStandard;
+    /// <inheritdoc/>
+    internal override bool FollowsAuthor => WasSavedAsWritten && Policy.Settings.FollowsAuthors && Profile == EnvironmentProfile.ProdStandard;
 
     /// <inheritdoc cref="AdHocCommand.IsHostByHost"/>
     public bool IsHostByHost { get; init; }
@@ -176,7 +176,7 @@ public sealed record CompileRequest : PlanningRequest
         digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
         digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
         digest.WriteBoolean(OmitsLateRowPreviews).WriteBoolean(PredatesV1);
-        digest.WriteNumber((int)Intent.Rollback).WriteBoolean(IsPreapproved).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
+        digest.WriteNumber((int)Intent.Rollback).WriteBoolean(OmitsDefaultProtection).WriteNumber((int)SavedCopyLifetime.TotalSeconds);
         digest.WriteBoolean(IsUnattended).WriteBoolean(InspectsChanges).WriteBoolean(IsForFutureRuns);
         return digest.WriteBoolean(WasSavedAsWritten).WriteBoolean(IsScheduled).WriteString(Requirements?.CacheKey).ComputeDigest();
     }

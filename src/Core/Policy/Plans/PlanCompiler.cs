@@ -42,11 +42,11 @@ public sealed class PlanCompiler
     /// <summary>Compiles the plan. Problems are ordered by priority, and the first one supplies the response's error code.</summary>
     public static CompiledPlan Compile(CompileRequest request)
     {
-        if (request is not { IsUnattended: true, IsPreapproved: false, InspectsChanges: true })
+        if (request is not { IsUnattended: true, OmitsDefaultProtection: false, InspectsChanges: true })
             return CompileOnce(request);
 
         // An unattended run that asks nobody has no reviewer for a preview, and its saved copies would pile up.
-        var unreviewed = CompileOnce(request with { IsPreapproved = true });
+        var unreviewed = CompileOnce(request with { OmitsDefaultProtection = true });
         return unreviewed.Plan?.Gates.Any(gate => !gate.Automatic) == true ? CompileOnce(request) : unreviewed;
     }
 

@@ -95,6 +95,9 @@ public static class ReadOnlyStepAnalyzer
     /// <summary>An automatic preview needs no proof, because the worker prevents every change. In a database, it writes and rolls back.</summary>
     private static bool IsHarmlessPreview(PlannedStep step) => step is { IsDryRun: true, CapturesRows: false };
 
+    /// <summary>Returns whether the program neither reads nor changes anything outside its shell.</summary>
+    internal static bool StaysInShell(string program) => NonInspectingPrograms.Contains(program) || ShellLocalBuiltins.Contains(program);
+
     private static bool InspectsSystem(AnalyzedCommand command) => command.AppearsReadOnly && !NonInspectingPrograms.Contains(command.Program);
 
     internal static bool LeavesNothingToUndo(CommandAnalysisResult facts, PolicyData data) => !facts.Commands.Any(c => c.StartsPodRead)

@@ -15,6 +15,8 @@ namespace Cavra.Actors.Policy.Rules;
 /// <summary>Determines what a step does to its target. It never decides what needs approval.</summary>
 public static class StepEffectAnalyzer
 {
+    private const string UnknownUser = "an unknown user";
+
     // Views are built for every request, and the steps of a rolling update share their command.
     private static readonly ConditionalWeakTable<StepCommand, CommandFacts> FactsByCommand = [];
 
@@ -30,7 +32,7 @@ public static class StepEffectAnalyzer
         var action = GetAction(step, connector);
         var reversal = action == EffectAction.Read ? Reversal.NotNeeded : GetReversal(step);
         // A command without a complete list runs as typed, so it can reach a file that has arrived since the saving.
-        if (preview == PreviewCoverage.Incomplete && reversal is Reversal.Exact or Reversal.State && HostChangeItems.OffersUndoOfMatches(step))
+        if (preview == PreviewCoverage.Incomplete && reversal is Reversal.Exact or Reversal.State && HostChangeItems.SavesMatches(step))
             reversal = Reversal.Partial;
         var isUnsaved = reversal == Reversal.None || step.OfferedUndo is { Reversal: Reversal.Partial };
         var destroysData = action == EffectAction.Change && isUnsaved && DestroysData(step);
@@ -67,6 +69,10 @@ public static class StepEffectAnalyzer
     /// <summary>Returns whether a query calls an administrative function, such as <c>pg_reload_conf</c>.</summary>
     public static bool HasSqlAction(PlannedStep step) => GetFacts(step, StepConnectorRegistry.GetForStep(step)).HasSqlAction;
 
+    /// <summary>Lists the users that the step switches to, or else its logins. Standing approvals store this, so it must not change.</summary>
+    internal static ImmutableArray<string> ListMainUsers(PlannedStep step) =>
+        StepConnectorRegistry.FindForStep(step) is { } connector ? ListMainUsers(step, connector) : [];
+
     private static EffectAction GetAction(PlannedStep step, StepConnector connector) => step switch
     {
         { Irreversible: true } or { Undo: not null, IsDryRun: false } => EffectAction.Change,
@@ -89,6 +95,14 @@ public static class StepEffectAnalyzer
 
     private static ImmutableArray<string> ListUsers(PlannedStep step, StepConnector connector)
     {
+        var users = ListMainUsers(step, connector);
+        if (!connector.RequiresHosts || connector.GetEffectiveUser(step.Become) is not null || !GetFacts(step, connector).UsesLogin)
+            return users;
+        return [.. users.Union(TargetKinds.DescribeAccess(step).Users, StringComparer.Ordinal)];
+    }
+
+    private static ImmutableArray<string> ListMainUsers(PlannedStep step, StepConnector connector)
+    {
         var users = connector.RequiresHosts ? GetFacts(step, connector).SudoUsers : [];
         if (connector.GetEffectiveUser(step.Become) is { } become)
             users = [become, .. users.Remove(become)];
@@ -104,18 +118,31 @@ public static class StepEffectAnalyzer
             return new(!hasAction && ReadOnlyStepAnalyzer.LeavesNothingToUndo(analysis, PolicyData.Default), hasAction, [.. users])
             {
                 DestroysData = DataLossAnalyzer.DestroysData(command, analysis),
+                UsesLogin = !users.Contains(UnknownUser) && analysis.Commands.Any(RunsAsLogin),
                 ReplacesPassword = DataLossAnalyzer.ReplacesPassword(analysis),
             };
         });
 
     // Policy does not follow options such as `sudo -i`. Naming the login user then would understate the command's rights.
     private static string? FindSudoUser(AnalyzedCommand command) =>
-        command.BecomeUser ?? (BecomeInvocation.IsSudoOrDoas(command.Program) && !command.AppearsReadOnly ? "an unknown user" : null);
+        command.BecomeUser ?? (BecomeInvocation.IsSudoOrDoas(command.Program) && !command.AppearsReadOnly ? UnknownUser : null);
+
+    /// <summary>A builtin such as <c>cd</c> or <c>echo</c> does nothing with the login user's rights.</summary>
+    private static bool RunsAsLogin(AnalyzedCommand command)
+    {
+        if (command is not { BecomeUser: null, IsFunction: false, Origin: not CommandOrigin.StepShell })
+            return false;
+        if (command.Program == "(write)")
+            return command.Arguments.Any(word => !word.Text.StartsWith("/dev/", StringComparison.Ordinal));
+        return !BecomeInvocation.IsSudoOrDoas(command.Program) && !ReadOnlyStepAnalyzer.StaysInShell(command.Program);
+    }
 
     private sealed record CommandFacts(bool AppearsReadOnly, bool HasSqlAction, ImmutableArray<string> SudoUsers)
     {
         public bool DestroysData { get; init; }
 
         public bool ReplacesPassword { get; init; }
+
+        public bool UsesLogin { get; init; }
     }
 }

@@ -161,7 +161,7 @@ public static class GrantBinding
     /// <summary>Names the step's users, or else the credentials with which it logs in.</summary>
     private static string DescribeAccount(PlannedStep step)
     {
-        var users = StepEffectAnalyzer.Describe(step, PreviewCoverage.None).Users;
+        var users = StepEffectAnalyzer.ListMainUsers(step);
         if (!users.IsEmpty)
             return string.Join(", ", users);
         return string.Join(", ", TargetKinds.DescribeAccess(step).Logins.DefaultIfEmpty("the worker's account"));

@@ -16,7 +16,7 @@ internal sealed class LocalPathRule(PlannedStep step, PlanningRequest request)
     private const string Redirection = "(write)";
 
     private readonly string[] _programs = PlannedCloud.From(step.Target)!.Programs;
-    private readonly TransferRule _transfers = new(step, request.FindFolder(step), request.Intent.IsAwaited);
+    private readonly TransferRule _transfers = new(step, request.FindFolder(step), request.Intent.UsesCallerPaths);
 
     public string? FindProblem()
     {
@@ -33,7 +33,7 @@ internal sealed class LocalPathRule(PlannedStep step, PlanningRequest request)
             var directory = FindDirectory(command, facts);
             var problem = LocalOperandFinder.Find(command)
                 .Where(operand => !_transfers.IsOwnFile(operand.Word.Text) && (operand.IsDestination || !written.Contains(operand.Word.Text)))
-                .Select(operand => request.Intent.IsAwaited ? CheckTypedOperand(operand, directory) : CheckRunbookOperand(operand, directory))
+                .Select(operand => request.Intent.UsesCallerPaths ? CheckTypedOperand(operand, directory) : CheckRunbookOperand(operand, directory))
                 .FirstOrDefault(found => found is not null);
             if (problem is not null)
                 return problem;
@@ -41,7 +41,7 @@ internal sealed class LocalPathRule(PlannedStep step, PlanningRequest request)
 
         var words = facts.Commands.Where(command => command.Program != Redirection).SelectMany(command => command.Arguments).ToList();
         var unused = written.Find(file => !_transfers.IsOwnFile(file) && !words.Exists(word => word.Text.EndsWith(file, StringComparison.Ordinal)));
-        return request.Intent.IsAwaited && unused is not null ? DescribeDestination(unused) : null;
+        return request.Intent.UsesCallerPaths && unused is not null ? DescribeDestination(unused) : null;
     }
 
     /// <summary>Returns the directory in which the program looks for its files, or null if that is not known.</summary>

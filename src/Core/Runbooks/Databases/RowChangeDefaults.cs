@@ -46,7 +46,7 @@ internal static class RowChangeDefaults
         if (!isExtended)
             return true;
         // A stored runbook that can run as written keeps its steps.
-        return request.Intent.IsAwaited || step.Rollback is not null || request.IsRollbackMandatory;
+        return request.Intent.InfersSqlEffects || step.Rollback is not null || request.IsRollbackMandatory;
     }
 
     private static bool MayChangeDatabase(RunbookStep step) => step.Database is not null

@@ -71,7 +71,7 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
     /// <summary>Finds a command such as <c>SELECT pg_terminate_backend(7)</c>, which would otherwise run as the read user.</summary>
     private bool IsUndeclaredAction(RunbookStep step, InventoryDatabase database)
     {
-        if (!request.Intent.IsAwaited || step.Rollback is not null || database is not { IsPostgres: true, WriteCredential: not null })
+        if (!request.Intent.InfersSqlEffects || step.Rollback is not null || database is not { IsPostgres: true, WriteCredential: not null })
             return false;
         return request.AcceptsMissingRollback
             && SqlActionFinder.HasAction(step.Command.Argv[0])

@@ -17,7 +17,7 @@ internal static class GuardUnitPlanner
     public static void JoinGuards(PlanningRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
         // A guard cannot wait for an approver.
-        if (request is not { ApproveOnce: true, Intent.IsAwaited: true })
+        if (request is not { ApproveOnce: true, Intent.SharesGuard: true })
             return;
         var plan = steps.ConvertAll(entry => entry.Planned);
         foreach (var unit in FindUnits(plan).Where(unit => unit.Count > 1))

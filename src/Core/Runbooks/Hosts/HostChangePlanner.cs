@@ -10,6 +10,7 @@ using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Terminals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Hosts;
@@ -70,7 +71,7 @@ internal sealed class HostChangePlanner(PlanningContext context)
             (planned, effects) = DeferToOutputs(planned, step, effects);
         var change = CreateChange(planned, step, effects) with
         {
-            IsDiffOptional = step.Preview is not null && _request.Intent.IsAwaited,
+            IsDiffOptional = step.Preview is not null && _request.Intent.HasOptionalPreviews,
             Probe = planned.Preview is { IsAuto: true } ? HostProbePlanner.CreateProbe(planned, effects, _request) : null,
         };
         change = change with { IsUndoOptional = OptionalUndoRule.Applies(step, change, _request, isInspected: step.Preview is not null) };
@@ -105,10 +106,16 @@ internal sealed class HostChangePlanner(PlanningContext context)
             return null;
         if (PrivateValues.AreUsedBy(step) || AnalyzeForUndo(step, request) is not { Problem: null, OnlyRunsReloads: false } effects)
             return null;
+        if (effects.Operations.Any(HasComputedPath))
+            return null;
         var isCovered = effects.Operations.Any(operation => operation.Kind != HostOperationKind.EnterDirectory)
             && FindRestoreProblem(step, effects, [.. effects.Operations.SelectMany(HostChangeItems.ListSaved)]) is null;
         return isCovered ? effects : null;
     }
+
+    /// <summary>The plan names what hosts save, so it cannot cover a path that an earlier step computes.</summary>
+    private static bool HasComputedPath(HostOperation operation) => operation.Kind != HostOperationKind.EnterDirectory
+        && (operation.Target + operation.Source).Contains(TerminalPlanner.PlaceholderPrefix, StringComparison.Ordinal);
 
     /// <summary>Leaves the items to <see cref="HostChangeFiller"/> if they depend on the outputs of earlier steps.</summary>
     private (PlannedStep Step, HostCommandEffects Effects) DeferToOutputs(PlannedStep planned, RunbookStep step, HostCommandEffects effects)

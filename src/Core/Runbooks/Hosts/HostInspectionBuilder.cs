@@ -4,6 +4,7 @@ using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Diffs;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
@@ -21,7 +22,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
 
     private bool DeclinesPreview => Request.DeclinesDiff || change.DeclinesPreview;
 
-    private bool ShowsScripts => Request.Intent.IsAwaited && !DeclinesPreview;
+    private bool ShowsScripts => Request.Intent.ChecksEveryChange && !DeclinesPreview;
 
     private List<(NamedScript Script, string? Account)> Scripts =>
         field ??= ShowsScripts ? NamedScriptFinder.Find(change, Earlier) : [];
@@ -31,9 +32,10 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
 
     public PlannedStep? Build()
     {
-        var hasStableDiff = HasStableDiff();
+        var canDiff = HostPreviewRules.CanDiff(change);
+        var hasStableDiff = HasStableDiff() && (canDiff || !StepShellState.ReceivesOnlyDirectory(change));
         var writesText = hasStableDiff || DiffOperations.List(change).Any(DiffOperations.WritesText);
-        var hasDiff = writesText && !DeclinesPreview && !change.HasOutsideState;
+        var hasDiff = writesText && !DeclinesPreview && canDiff;
         var hasList = !hasStableDiff && !DeclinesPreview && HostPreviewRules.CanList(change);
         // A list of rsync's deletions binds nothing, so by itself it is an estimate.
         var hasMirrors = scope.IsEstimate && Mirrors.Count > 0;
@@ -42,7 +44,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
 
         // Warnings alone need no place in the plan.
         var hasPromise = (hasStableDiff && hasDiff) || hasList || change.OfferedUndo is not null;
-        if (!scope.IsEstimate && !Request.Intent.IsAwaited && !hasPromise)
+        if (!scope.IsEstimate && !Request.Intent.ChecksEveryChange && !hasPromise)
             return null;
         var hasPreviewStep = change.Preview is not null;
         if (!hasPreviewStep && !scope.CanRead(HostPreviewRules.ListCommand))
@@ -92,7 +94,8 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
 
     private PlannedProbe? CreateProbe(PlannedStep step)
     {
-        if (step.HostChange!.IsExpandedOnHost && HostPreviewRules.HasStableDiff(HostPreviewRules.AnalyzeForUndo(step, Request.Tools)))
+        var hasDiffOfMatches = step.HostChange!.IsExpandedOnHost && HostPreviewRules.CanDiff(step);
+        if (hasDiffOfMatches && HostPreviewRules.HasStableDiff(HostPreviewRules.AnalyzeForUndo(step, Request.Tools)))
             return null;
         var probe = HostPreviewRules.CreateProbe(step, Request.ProtectsRootLogin(change));
         return HostPreviewRules.AddEstimates(probe, step, Earlier) with { PreviewStep = step.Number };
@@ -125,7 +128,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
             IsBinding = isBinding || step.Preview is not null,
             ChecksUndo = step.SavesChanges && (canSwitch || !accounts.Contains(step.HostChange!.Account ?? "")),
             RequiresSudo = !DeclinesPreview && !SudoCall.MayBeOptional(step),
-            OnlyWarns = !scope.IsEstimate && !Request.Intent.IsAwaited,
+            OnlyWarns = !scope.IsEstimate && !Request.Intent.ChecksEveryChange,
             IsGranted = userSwitch == UserSwitch.Granted,
             ProtectsRootLogins = Request.ProtectsRootLogin(change),
             CredentialFiles = scope.CredentialFiles,

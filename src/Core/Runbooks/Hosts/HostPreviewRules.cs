@@ -32,7 +32,13 @@ internal static class HostPreviewRules
         effects.PreviewProblem is null && InstalledSourceFinder.ChangesOnlyStableFiles(effects.Operations);
 
     public static bool CanProbe(PlannedStep step) =>
-        step is { HasOutsideState: false, Copy: null } && StepConnectorRegistry.GetForStep(step).SupportsScripts;
+        step.Copy is null
+        && (!StepShellState.ReceivesState(step) || StepShellState.ReceivesOnlyDirectory(step))
+        && StepConnectorRegistry.GetForStep(step).SupportsScripts;
+
+    /// <summary>A diff is calculated from the command's own text, so a received directory must not matter.</summary>
+    public static bool CanDiff(PlannedStep step) => !StepShellState.ReceivesState(step)
+        || (StepShellState.ReceivesOnlyDirectory(step) && HostCommandAnalyzer.Analyze(step, step.Command).Problem is null);
 
     public static bool CanList(PlannedStep step) => CanProbe(step) && HostCommandAnalyzer.ReadMatches(step.Command).NeedsList;
 
@@ -78,8 +84,8 @@ internal static class HostPreviewRules
     /// <summary>Marks the calls whose lists the earlier changes can affect.</summary>
     public static PlannedProbe AddEstimates(PlannedProbe probe, PlannedStep owner, IEnumerable<PlannedStep> earlier)
     {
-        var impacts = earlier.DistinctBy(step => step.Command).SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts).ToList();
-        var estimated = HostCommandAnalyzer.ReadMatches(probe).Calls.Index().Where(call => IsEstimate(call.Item, owner, impacts));
+        var impacts = earlier.DistinctBy(step => (step.Command, step.WorkingDirectory)).SelectMany(HostImpact.ListForStep).ToList();
+        var estimated = HostCommandAnalyzer.ReadMatches(probe).Calls.Index().Where(call => IsEstimate(call.Item.InStep(owner), owner, impacts));
         return probe with { EstimatedCalls = [.. estimated.Select(call => call.Index)] };
     }
 
@@ -91,9 +97,9 @@ internal static class HostPreviewRules
     /// <summary>Returns whether an earlier step may change the same files in a way that cannot be calculated.</summary>
     public static bool IsDisturbed(ImmutableArray<HostChangeItem> items, IEnumerable<PlannedStep> earlier) => earlier
         .Where(step => !IsCalculable(step))
-        .SelectMany(step => HostCommandAnalyzer.ReadMatches(step.Command).Impacts)
+        .SelectMany(HostImpact.ListForStep)
         .Where(impact => impact.Kind is not (HostImpacts.Service or HostImpacts.Signal))
-        .Any(impact => items.Any(item => impact.Overlaps(item.Target)));
+        .Any(impact => items.Any(item => MayAffect(impact, item)));
 
     public static IEnumerable<PlannedStep> SelectChangesOnSameHosts(PlannedStep owner, IEnumerable<PlannedStep> steps)
     {
@@ -107,12 +113,20 @@ internal static class HostPreviewRules
     public static IEnumerable<string> ListAccounts(PlannedProbe probe) =>
         HostCommandAnalyzer.ReadMatches(probe).Calls.Select(call => call.Site.Account).Append(probe.Become).OfType<string>();
 
+    private static bool MayAffect(HostImpact impact, HostChangeItem item)
+    {
+        if (!impact.Overlaps(item.Target))
+            return false;
+        var isFile = item.Action is not ("cd" or "user" or "group" or HostChangeItem.Service);
+        return impact.Paths.IsDefault || (isFile && !ChangedPaths.AreApart(impact.Paths, [item.Target]));
+    }
+
     private static IEnumerable<string> ListReadPaths(HostChangeItem item) =>
         item.Name.Length == 0 ? [item.Target] : [item.Target, $"{item.Target}/{item.Name}"];
 
     // A guard must run the command unchanged. A long list in the environment would keep the host from removing the step's input files.
     private static bool IsEstimate(ProbeCall call, PlannedStep owner, List<HostImpact> impacts) =>
-        (!call.IsAlsoCompared && impacts.Exists(call.IsDisturbedBy))
+        (!call.IsAlsoCompared && impacts.Exists(call.IsChangedBy))
         || (owner.Guard is not null && call.Enforcement == MatchEnforcement.Limited)
         || (!owner.Files.IsDefaultOrEmpty && call.Impacts.Any(impact => impact.Kind == HostImpacts.Deletion));
 }

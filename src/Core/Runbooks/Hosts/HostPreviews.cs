@@ -34,8 +34,8 @@ internal sealed class HostPreviews : IPreviewRules
 
     public bool CanRunEarly(RunbookStep preview, PreviewScope scope)
     {
-        // Typed commands must not ask twice, so their previews always move, and may become estimates.
-        if (scope.Runbook.Intent.IsAwaited)
+        // An optional preview must not cost an approval, so it always moves, and may become an estimate.
+        if (scope.Runbook.Intent.HasOptionalPreviews)
             return true;
         return HostPreviewOrder.CanListEarly(preview, scope) ?? scope.HoldsForAllChanges(HostPreviewOrder.LeavesHostsPredictable);
     }

@@ -11,14 +11,14 @@ internal static class HostProbePlanner
 {
     /// <summary>Returns whether a list takes the place of a diff. The diff of an ad hoc command must also look the same after the approval.</summary>
     public static bool PrefersList(HostCommandEffects effects, Runbook runbook) =>
-        runbook.Intent.IsAwaited ? !HostPreviewRules.HasStableDiff(effects) : effects.PreviewProblem is not null;
+        runbook.Intent.HasOptionalPreviews ? !HostPreviewRules.HasStableDiff(effects) : effects.PreviewProblem is not null;
 
     public static PlannedProbe? CreateProbe(PlannedStep step, HostCommandEffects effects, PlanningRequest request)
     {
         if (!PrefersList(effects, request.Runbook) || !HostPreviewRules.CanProbe(step))
             return null;
         var command = HostCommandAnalyzer.ReadMatches(step.Command);
-        if (!command.NeedsList && request.Intent.IsAwaited)
+        if (!command.NeedsList && request.Intent.HasOptionalPreviews)
             return null;
         // This preview only tells approvers that there is none, which takes no privileges.
         if (command.Calls.IsEmpty && !effects.IsExpandedOnHost)

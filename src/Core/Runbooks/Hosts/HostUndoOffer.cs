@@ -4,6 +4,7 @@ using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Hosts;
@@ -15,7 +16,7 @@ internal static class HostUndoOffer
     /// <param name="planChange">Adds the step's <see cref="PlannedStep.HostChange"/>.</param>
     public static PlannedStep? TryAdd(PlannedStep step, RunbookStep source, PlanningRequest request, Func<PlannedStep, PlannedStep> planChange)
     {
-        if (!request.CanOfferUndo(source) || !IsPlainChange(step, source) || !HostChangePlanner.CanSaveWithoutGuard(step, request))
+        if (!request.CanOfferUndo(source) || !IsPlainChange(step) || !HostChangePlanner.CanSaveWithoutGuard(step, request))
             return null;
         var offered = planChange(step with { OfferedUndo = new(Reversal.Exact, (int)request.SavedCopyLifetime.TotalSeconds) });
         var change = offered.HostChange!;
@@ -28,13 +29,25 @@ internal static class HostUndoOffer
         return offered with { HostChange = change with { IsUndoOptional = true } };
     }
 
-    /// <summary>The steps of a nested loop take turns, so an undo could not reverse them step by step.</summary>
-    private static bool IsPlainChange(PlannedStep step, RunbookStep source) =>
+    /// <summary>An item that cannot be saved fails its step, so all items of a loop must be known and checked in advance.</summary>
+    private static bool IsPlainChange(PlannedStep step) =>
         step is { Connector: StepConnectorRegistry.DefaultWithHosts, Action: StepAction.Run, IsChange: true, EnforceReadOnly: false }
-        && source.LoopKey is null
-        && (step.Loop is null || step is { Loop.Item.Cwd: null, Template: null or { Command: null } });
+        && (step.Loop is null || (step.Template is null or { Command: null, Cwd: null } && !LoopItems.ListInnerOutputs(step).Any()));
 
     private static bool CanSaveEachItem(PlannedStep step)
+    {
+        if (!CanSave(step))
+            return false;
+        if (step.Loop!.Item.Cwd is null)
+            return true;
+        var single = step with { Template = step.Loop.Item };
+        return LoopItems.List(step, host: null) is { IsDefault: false } items && items.Select(BindItem).All(CanSave);
+
+        PlannedStep BindItem(string item) =>
+            StepOutputSubstitution.SubstituteOutputs(single, [new(LoopItems.ValueName, item)], new("", 0, "", default));
+    }
+
+    private static bool CanSave(PlannedStep step)
     {
         HostChangeFiller.Fill(step with { Template = new() { FillsHostChange = true } }, out var problem);
         return problem is null;

@@ -18,7 +18,7 @@ internal static class OptionalUndoRule
 
     public static bool Applies(RunbookStep step, PlannedHostChange change, PlanningRequest request, bool isInspected)
     {
-        if (step.Rollback is not { IsOptional: true } || change.Items.Any(HostPaths.IsProtected))
+        if (!IsDispensable(step, request) || change.Items.Any(HostPaths.IsProtected))
             return false;
         if (!request.AcceptsMissingRollback)
             return false;
@@ -27,4 +27,12 @@ internal static class OptionalUndoRule
         // Policy takes any other step for reversible, so a person must see the refusal, and no custom rule may depend on it.
         return isInspected && !request.HasRulesOnUndo;
     }
+
+    /// <summary>A runbook's default rollback must not stop a step that could have run without one.</summary>
+    private static bool IsDispensable(RunbookStep step, PlanningRequest request) => step.Rollback switch
+    {
+        { IsOptional: true } => true,
+        { IsDefault: true } => request is { HasDefaultProtection: true, FollowsAuthor: true, HasRulesOnUndo: false, IsEmergency: false },
+        _ => false,
+    };
 }

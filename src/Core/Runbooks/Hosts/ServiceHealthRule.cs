@@ -12,7 +12,7 @@ internal static class ServiceHealthRule
 {
     public static void Apply(PlanningRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        if (!request.Intent.IsAwaited)
+        if (!request.Intent.WaitsForServices)
             return;
         var plan = steps.ConvertAll(entry => entry.Planned);
         foreach (var lines in plan.GroupBy(step => step.QueueHost, StringComparer.Ordinal))

@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Kubernetes;
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
@@ -31,7 +32,7 @@ internal sealed class ClusterPreviewPlanner : IPreviewPlanner
             return PlanAccessCheck(step, entered, context);
 
         // A dry run gets neither the step's other credentials nor the variables of earlier steps.
-        if (step.HasOutsideState || step.Credentials.Any(credential => credential.Id != step.Cluster!.Credential))
+        if (StepShellState.ReceivesState(step) || step.Credentials.Any(credential => credential.Id != step.Cluster!.Credential))
             return null;
         var command = KubeCommandText.RemoveWaits(step.Command);
         if (!CanDryRun(command) || !context.CanRead(command))

@@ -60,9 +60,19 @@ internal static class ShortFormExpander
         _ => node,
     };
 
-    private static string ReplaceValues(string text, string timestamp, string? item) => text.Contains("{{", StringComparison.Ordinal)
-        ? ProvidedValueRegex.Replace(text, match => match.Groups["item"].Success ? item ?? match.Value : timestamp)
-        : text;
+    private static string ReplaceValues(string text, string timestamp, string? item)
+    {
+        if (!text.Contains("{{", StringComparison.Ordinal))
+            return text;
+        return ProvidedValueRegex.Replace(text, GetValue);
+
+        string GetValue(Match match)
+        {
+            if (!match.Groups["item"].Success)
+                return timestamp;
+            return item ?? match.Value;
+        }
+    }
 
     private static BoundedRegex ProvidedValueRegex => field ??= new(@"\{\{ *((?<item>item)|run\.timestamp) *\}\}", RegexOptions.ExplicitCapture);
 

@@ -20,8 +20,8 @@ public abstract record PlanningRequest
     /// <summary>Whether changes are previewed and saved without their author asking for it. A shadow run has none.</summary>
     public bool InspectsChanges { get; init; }
 
-    /// <inheritdoc cref="PlanRequest.IsPreapproved"/>
-    public bool IsPreapproved { get; init; }
+    /// <inheritdoc cref="PlanRequest.OmitsDefaultProtection"/>
+    public bool OmitsDefaultProtection { get; init; }
 
     /// <inheritdoc cref="AdHocCommand.DeclinesDiff"/>
     public bool DeclinesDiff { get; init; }
@@ -56,6 +56,9 @@ public abstract record PlanningRequest
     /// <summary>Whether an ad hoc change can be approved without a rollback, and without a reason for having none.</summary>
     internal abstract bool AcceptsMissingRollback { get; }
 
+    /// <summary>Whether <c>on_failure</c> applies as written, and a missing rollback makes a step irreversible.</summary>
+    internal abstract bool FollowsAuthor { get; }
+
     /// <summary>Whether an organization's own rules can depend on whether a step is irreversible.</summary>
     internal abstract bool HasRulesOnUndo { get; }
 
@@ -72,13 +75,16 @@ public abstract record PlanningRequest
 
     internal abstract IReadOnlySet<string> ShellBuiltins { get; }
 
+    /// <summary>Whether changes get a binding preview and an undo that their author did not ask for.</summary>
+    internal bool HasDefaultProtection => InspectsChanges && !OmitsDefaultProtection;
+
     internal bool DeclinesPreview(RunbookStep step) => DeclinesDiff || step.DeclinesPreview;
 
     /// <summary>Returns whether the step is held to a preview that its author did not ask for.</summary>
-    internal bool CanBindPreview(RunbookStep step) => InspectsChanges && !IsPreapproved && !DeclinesPreview(step);
+    internal bool CanBindPreview(RunbookStep step) => HasDefaultProtection && !DeclinesPreview(step);
 
     /// <summary>Returns whether the step gets an <see cref="OfferedUndo"/> if its target can save it.</summary>
-    internal bool CanOfferUndo(RunbookStep step) => InspectsChanges && !IsPreapproved && !IsReadOnly
+    internal bool CanOfferUndo(RunbookStep step) => HasDefaultProtection && !IsReadOnly
         && step is { Rollback: null, Ask: null, Undo: null, RollbackOf: null, IsPreview: false }
         && step is { Irreversible: false } or { IsIrreversibleByDefault: true };
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
@@ -37,12 +38,13 @@ public static class PreviewStepFactory
         var preview = FindPreview(step) ?? throw new ArgumentException("the step has no preview", nameof(step));
         if (preview.IsAuto)
             step = TargetKinds.Get<IPreviewRules>(step).Restrict(step) with { IsDryRun = true };
+        var listsInReceivedDirectory = step.HostChange?.Probe is not null && StepShellState.ReceivesOnlyDirectory(step);
         return step with
         {
             Command = preview.Command,
             Preview = null,
             Template = null,
-            Terminal = null,
+            Terminal = listsInReceivedDirectory ? step.Terminal! with { Saves = [], ExpectedChanges = [], Changes = default } : null,
             Privacy = null,
             HostValues = default,
             Values = default,

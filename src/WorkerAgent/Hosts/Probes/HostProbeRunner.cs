@@ -144,8 +144,8 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
             throw new StepStartException(StepReason.ExpectationFailed, refusal);
         var builder = new MatchListBuilder(_probe, _command, _step.Redactor)
         {
-            HasDependents = call => !_step.IsPreview && call.HasDependents(ListStepsAfterCommand(), invocation.Host!.Name),
-            IsAskingAgain = !_step.CopyChunks!.IsFirstAttempt,
+            HasDependents = call => !_step.IsPreview && call.HasDependents(pending.Change, ListStepsAfterCommand(), invocation.Host!.Name),
+            IsEstimate = _step.Planned!.Inspection is { IsEstimate: true },
             EarlierLines = pending is { AreApprovedTogether: true, Change.Inspection: not null } ? pending.Earlier : [],
         };
         return result with { Preview = builder.Build(outputs) };

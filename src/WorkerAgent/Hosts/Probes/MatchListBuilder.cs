@@ -11,14 +11,14 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
     private const int MaxNotes = 20;
     private const int MaskBatchSize = 500;
     private const string WholeText = "estimate: includes what is added to the named directories before it runs";
-    private const string GrowthNote = "the listed files are deleted even if they are written to until then";
+    private const string OpenText = "estimate: includes the files that arrive before it runs";
     private static readonly string[] SizeUnits = ["bytes", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 
-    /// <summary>Tells whether a call must not spare anything, so that it is checked first and then runs as typed.</summary>
+    /// <summary>Tells whether a call must not spare anything, so that it runs as typed.</summary>
     internal required Func<ProbeCall, bool> HasDependents { get; init; }
 
-    /// <summary>Whether an earlier list was outdated. Files may then keep growing, or a checked deletion of a log could never start.</summary>
-    internal bool IsAskingAgain { get; init; }
+    /// <summary>Whether the step is held to none of its lists.</summary>
+    internal bool IsEstimate { get; init; }
 
     /// <summary>The earlier lines of the queue. A call that otherwise asks again does not do so for what they change.</summary>
     internal List<PlannedStep> EarlierLines { get; init; } = [];
@@ -52,10 +52,12 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
     private MatchList BuildList(int index, ProbeCall call, ProbeOutput output)
     {
         var doubts = ListDoubts(output);
-        var planned = doubts.Count > 0 ? MatchEnforcement.Estimate : call.Enforcement;
-        var isCheckedFirst = planned == MatchEnforcement.Limited && (call.HasOnlyTrees || output.HasSentFiles || HasDependents(call));
-        var enforcement = isCheckedFirst ? MatchEnforcement.Compared : planned;
-        var description = output.IsNotKnownYet ? "estimate: the final list is not known yet" : Describe(enforcement);
+        var planned = doubts.Count > 0 || IsEstimate ? MatchEnforcement.Estimate : call.Enforcement;
+        var isOpen = IsOpen(call, planned, output);
+        var enforcement = isOpen ? MatchEnforcement.Estimate : ChooseEnforcement(call, planned, output);
+        var description = isOpen ? OpenText : Describe(enforcement);
+        if (output.IsNotKnownYet)
+            description = "estimate: the final list is not known yet";
         if (planned != MatchEnforcement.Estimate && output.Entries.Exists(MatchKeys.IsWholeDirectory))
         {
             enforcement = call.HasOnlyTrees ? MatchEnforcement.Estimate : enforcement;
@@ -75,16 +77,25 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
             notes = notes.Append(limitNote);
         // The largest entries make the most useful sample.
         var entries = output.Entries.OrderByDescending(entry => entry.Bytes).Chunk(MaskBatchSize).SelectMany(MaskNames);
-        if (isCheckedFirst && IsAskingAgain && call is { IsDeletion: true, HasOnlyTrees: false })
-        {
-            entries = entries.Select(entry => entry with { Key = MatchKeys.GetIdentity(entry) });
-            notes = notes.Append(GrowthNote);
-        }
-
         return new(index, summary, enforcement, count, bytes, [.. notes], [.. entries])
         {
-            Fingerprint = HostMatches.IsCompared(planned, call) ? ComputeFingerprint(output) : null,
+            Fingerprint = HostMatches.IsCompared(planned, call) ? ComputeFingerprint(output, coversEntries: !isOpen) : null,
         };
+    }
+
+    /// <summary>Returns whether the call also takes the files that arrive later, because a part of them would be a wrong result.</summary>
+    private bool IsOpen(ProbeCall call, MatchEnforcement planned, ProbeOutput output) => planned switch
+    {
+        MatchEnforcement.Limited => call.TakesNewFiles && HasDependents(call),
+        MatchEnforcement.Compared => call.CopiesTrees && !output.Entries.Exists(MatchKeys.IsWholeDirectory),
+        _ => false,
+    };
+
+    /// <summary>A call that cannot spare a match is checked first.</summary>
+    private MatchEnforcement ChooseEnforcement(ProbeCall call, MatchEnforcement planned, ProbeOutput output)
+    {
+        var isCheckedFirst = planned == MatchEnforcement.Limited && (call.HasOnlyTrees || output.HasSentFiles || HasDependents(call));
+        return isCheckedFirst ? MatchEnforcement.Compared : planned;
     }
 
     /// <summary>Lists the reasons why a call cannot be held to its list.</summary>
@@ -107,10 +118,10 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
         return redactor.MaskText(text) == text ? batch : batch.Select(entry => entry with { Name = redactor.MaskText(entry.Name) });
     }
 
-    private static string ComputeFingerprint(ProbeOutput output)
+    private static string ComputeFingerprint(ProbeOutput output, bool coversEntries)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var lines = output.Entries.Where(entry => !MatchKeys.IsInside(entry)).Select(entry => $"{entry.Key}\t{entry.Name}")
+        var lines = output.Entries.Where(entry => coversEntries && !MatchKeys.IsInside(entry)).Select(entry => $"{entry.Key}\t{entry.Name}")
             .Concat(output.GetMessages("state"));
         foreach (var line in lines.Order(StringComparer.Ordinal))
             hash.AppendData(Encoding.UTF8.GetBytes(line + "\n"));

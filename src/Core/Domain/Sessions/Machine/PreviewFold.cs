@@ -94,6 +94,14 @@ internal static class PreviewFold
     public static PlannedStep WithEstimate(Session session, PlannedStep step) =>
         session.Steps[step.Number - 1] is { Estimate: { } estimate, Inspection: not null } ? estimate.ApplyTo(step) : step;
 
+    /// <summary>Points clients to an estimate's list if only approvers may see it. Any other list is part of the output.</summary>
+    public static ImmutableArray<NamedValue> AddPrivateList(ImmutableArray<NamedValue> fields, Session session, PlannedStep step)
+    {
+        if (step.HostChange?.Probe is not null || WithEstimate(session, step).HostChange?.Probe is not { IsPrivileged: true } probe)
+            return fields;
+        return [.. fields.AsSpan(), new(PlannedProbe.Field, FormattableString.Invariant($"{probe.PreviewStep}"))];
+    }
+
     /// <summary>Returns whether the step does not run on hosts, and is held to a preview without a step number if that succeeds.</summary>
     public static bool BindsSingleTarget(PlannedStep step) =>
         step is { InspectsItself: true, Inspection: { IsBinding: true, IsEstimate: false }, AllHosts.IsEmpty: true };

@@ -98,7 +98,8 @@ internal static partial class SessionFold
             var worstPreview = copies.Max(one => RunChangeAnalyzer.GetPreviewCoverage(session, one));
             var worstUndo = copies.Find(one => RefusedUndoRules.LacksUndo(session, one)) ?? step;
             var effect = RefusedUndoRules.Apply(StepEffectAnalyzer.Describe(step, worstPreview), session, worstUndo);
-            yield return ApprovalStep.FromPlannedStep(step, RefusedUndoRules.Apply(fields, session, worstUndo), effect) with
+            var shown = PreviewFold.AddPrivateList(RefusedUndoRules.Apply(fields, session, worstUndo), session, step);
+            yield return ApprovalStep.FromPlannedStep(step, shown, effect) with
             {
                 Label = labels?.FindLabel(step),
                 Targets = NamespaceLockRules.GetTargets(session, step),

@@ -133,7 +133,7 @@ internal static class SessionViewBuilder
             Detail = step.Detail,
             Targets = NamespaceLockRules.GetTargets(session, planned),
             Effect = RefusedUndoRules.Apply(view.Effect!, session, planned),
-            Fields = RefusedUndoRules.Apply(view.Fields, session, planned),
+            Fields = PreviewFold.AddPrivateList(RefusedUndoRules.Apply(view.Fields, session, planned), session, planned),
             Inspection = PreviewFold.BuildView(session, planned),
             Probe = PreviewFold.WithEstimate(session, planned).HostChange?.Probe,
             Shell = PromptStateFold.BuildView(session, planned),

@@ -16,7 +16,7 @@ internal static class PlainWordsRule
     /// <summary>Returns the step with argument lists, or the same instance if it needs none.</summary>
     public static RunbookStep Apply(RunbookStep step, PlannedStep bound, CompileRequest request)
     {
-        if (request.Intent.IsAwaited || step is not { Terminal: null, ForEach: [] })
+        if (request.Intent.RequiresShell || step is not { Terminal: null, ForEach: [] })
             return step;
 
         if (step.Become is not null && ToWords(step.Command) is { } command && IsDenied(PolicyQuestion.ForStep(bound, request.Profile), request))

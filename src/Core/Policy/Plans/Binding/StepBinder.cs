@@ -19,7 +19,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
     private readonly IReadOnlyDictionary<string, string> _inputs = checkedInputs.Values;
     private readonly ProfileRules _profile = EnvironmentProfileCatalog.GetRules(request.Profile);
     private readonly StepDataPlanner _dataPlanner = new(request.Runbook, checkedInputs.Values);
-    private readonly TerminalPlanner _terminalPlanner = new();
+    private readonly TerminalPlanner _terminalPlanner = CreateTerminalPlanner(request, checkedInputs);
     private readonly SecretInputBinder _secretBinder = new(request, checkedInputs.Secrets);
 
     /// <summary>Errors from evaluating step conditions.</summary>
@@ -76,6 +76,14 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
 
     /// <summary>Adds the names that later steps need from the step's shell. Call it after all steps are bound.</summary>
     public PlannedStep AddSavedNames(PlannedStep planned) => request.SharedTerminal is null ? _terminalPlanner.AddSavedNames(planned) : planned;
+
+    private static TerminalPlanner CreateTerminalPlanner(CompileRequest request, InputValidationResult inputs)
+    {
+        var finder = new OmittedInputFinder(request.Runbook, inputs);
+
+        // A read-only run omits the steps whose state comes from a change.
+        return new(request.HasDefaultProtection && !request.IsReadOnly, step => finder.HasOmittedInputs && finder.Find(step).Any());
+    }
 
     private PlannedStep AddShellState(PlannedStep planned, RunbookStep step)
     {
@@ -170,8 +178,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
         if (request.FollowsAuthor && step is { OnFailure: OnFailure.Fail or OnFailure.Continue, RequiresRollback: false })
             return step.OnFailure.Value;
         var resolved = StepFailureRules.ResolveFailureAction(step, phase, rollsBackEarlier, _profile);
-        // A failed ad hoc command ends instead of pausing, because the user sees the result and issues the next command.
-        return resolved == OnFailure.Pause && request.Intent.IsAwaited ? OnFailure.Fail : resolved;
+        return resolved == OnFailure.Pause && request.Intent.EndsOnFailure ? OnFailure.Fail : resolved;
     }
 
     /// <summary>Returns the input files that the step's command or rollback refers to, plus the step's folder.</summary>

@@ -129,14 +129,14 @@ internal sealed class StepPlanner
 
     /// <summary>An ad hoc read that fails on one host, as when <c>grep</c> finds nothing, still runs on the others.</summary>
     private PlannedStep ReadOnEveryHost(PlannedStep planned) =>
-        _request.Intent.IsAwaited && planned is { IsProvenReadOnly: true, Rollout: { } rollout }
+        _request.Intent.ToleratesFailedReads && planned is { IsProvenReadOnly: true, Rollout: { } rollout }
             ? planned with { Rollout = rollout with { StopAfter = planned.Hosts.Length } }
             : planned;
 
     private bool IsPrivilegedRead(PlannedStep planned)
     {
         // Restricting a database client changes its arguments, which a host's sudo rules for a runbook can name exactly.
-        planned = planned with { EnforceReadOnly = _request.Intent.IsAwaited };
+        planned = planned with { EnforceReadOnly = _request.Intent.InfersSqlEffects };
         var hostVariants = planned.Terminal is { State.IsDefaultOrEmpty: false } ? StepShellState.SplitByState(planned) : [];
         return hostVariants.Prepend(planned).All(variant => ReadOnlyStepAnalyzer.IsPrivilegedRead(variant, _request.Profile, _request.Policy));
     }

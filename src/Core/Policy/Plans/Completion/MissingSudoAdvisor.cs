@@ -18,7 +18,7 @@ internal static class MissingSudoAdvisor
         !step.AllHosts.IsEmpty && step.Command.Argv.Any(word => word.Contains("systemctl", StringComparison.Ordinal));
 
     private static bool LacksRoot(PlannedStep step) =>
-        !StepEffectAnalyzer.Describe(step, PreviewCoverage.None).Users.Contains("root")
+        !StepEffectAnalyzer.ListMainUsers(step).Contains("root")
         && CommandAnalyzer.Analyze(step.Command, isOnHosts: true).Commands.Any(ChangesSystemUnit);
 
     private static bool ChangesSystemUnit(AnalyzedCommand command) =>

@@ -9,7 +9,7 @@ internal static class FollowRule
 {
     public static void Apply(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        if (!request.Intent.IsAwaited)
+        if (!request.Intent.FollowsLogs)
             return;
         var lastChange = steps.FindLastIndex(entry => entry.Planned is not { IsProvenReadOnly: true, Rollback: null, Locks.IsDefaultOrEmpty: true });
         var hasReleasedLocks = false;

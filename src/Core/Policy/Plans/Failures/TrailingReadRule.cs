@@ -10,7 +10,7 @@ internal static class TrailingReadRule
 {
     public static void Apply(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        if (!request.Intent.IsAwaited || steps.Exists(entry => entry.Step.Rollback is { IsDefault: false }))
+        if (!request.Intent.ToleratesFailedReads || steps.Exists(entry => entry.Step.Rollback is { IsDefault: false }))
             return;
         var lastChange = steps.FindLast(entry => entry.Planned is { IsChange: true, IsRepeatableCheck: false }).Planned;
         if (lastChange is null)

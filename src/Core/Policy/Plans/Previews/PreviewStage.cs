@@ -59,12 +59,12 @@ internal sealed class PreviewStage(CompileRequest request, List<(PlannedStep Pla
     /// <summary>Returns whether the step's command is final at its approval, and runs once. A cleanup runs whatever has happened.</summary>
     private bool CanInspect(PlannedStep step, RunbookStep source, int firstStep)
     {
-        if (request.Intent.IsAwaited)
+        if (request.Intent.ChecksEveryChange)
             return true;
 
         // Approvers see the waves of a rolling update as one step, so all are held to their previews or none.
         var isWithinLimit = source.Wave is null ? _inspectionCount < MaxInspections : WaveChangeCount <= MaxInspections;
-        return !request.IsPreapproved && isWithinLimit && firstStep <= step.Number && !source.IsCheck
+        return !request.OmitsDefaultProtection && isWithinLimit && firstStep <= step.Number && !source.IsCheck
             && step is { Preview: null, Undo: null, RollbackOf: null, Loop: null, IsCleanup: false, Omitted: null }
             && step.Template is null or { Command: null, Cwd: null }
             && step.Credentials.All(use => use.SealedValue is null);

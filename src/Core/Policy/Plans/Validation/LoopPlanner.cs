@@ -27,6 +27,8 @@ internal static class LoopPlanner
                 if (planned.Omitted is null && FindProblem(request, completed, first, steps) is { } problem)
                     refusals.Add(Refusal.Create(ApiError.InputsInvalid, $"Step {planned.Number} ({planned.Name}) {problem}"));
             }
+
+            WithdrawEntangledOffers(steps, first.Number, last.Number);
         }
 
         return refusals;
@@ -46,6 +48,19 @@ internal static class LoopPlanner
                 ? DeferredReadChecker.AssumeRead(asItem, request.Profile, request.Policy).ReadAssumption
                 : planned.ReadAssumption,
         };
+    }
+
+    /// <summary>An offer must not cause a refusal, so steps that take turns on one file run without it.</summary>
+    private static void WithdrawEntangledOffers(List<(PlannedStep Planned, RunbookStep Step)> steps, int first, int last)
+    {
+        var body = steps.GetRange(first - 1, last - first + 1).ConvertAll(entry => entry.Planned);
+        foreach (var step in body.Where(step => step is { OfferedUndo: not null, HostChange: not null }))
+        {
+            if (FindSharedFile(step, body.Where(other => other.Number != step.Number)) is null)
+                continue;
+            var loop = step.Loop! with { Item = step.Loop.Item with { FillsHostChange = false } };
+            steps[step.Number - 1] = (step with { OfferedUndo = null, HostChange = null, Loop = loop }, steps[step.Number - 1].Step);
+        }
     }
 
     /// <summary>These settings of a single step apply to all of its items together.</summary>
@@ -76,7 +91,8 @@ internal static class LoopPlanner
             return "runs all items as one command, so its `cwd` and `when` cannot use the item. Nest the step under the loop's `steps`.";
         if (request.HasExternalPolicy && LoopItems.ListInnerOutputs(step).FirstOrDefault() is { } inner)
             return $"uses {inner}, which the external policy engine cannot check for each item. Join the two steps in one script.";
-        if (FindSharedFile(step, steps.Take((loop.First - 1)..(step.Number - 1)).Select(entry => entry.Planned)) is { } path)
+        var earlier = steps.Take((loop.First - 1)..(step.Number - 1)).Select(entry => entry.Planned).Where(other => other.OfferedUndo is null);
+        if (step.OfferedUndo is null && FindSharedFile(step, earlier) is { } path)
             return $"and an earlier step of its loop both change {path} for every item, so `rollback: auto` cannot reverse them in order. "
                 + "Make those changes in one step.";
         var hasListPerHost = loop.List.Needs.Any(
@@ -95,7 +111,7 @@ internal static class LoopPlanner
     /// <param name="sample">The placeholder for an item and for its outputs.</param>
     private static IEnumerable<string> ListSavedPaths(PlannedStep step, string sample)
     {
-        if (step is not { HostChange: { } change, Rollback.Automatic: true })
+        if (step is not { HostChange: { } change, SavesChanges: true })
             return [];
         var items = change.Items.AsEnumerable();
         if (step.Loop!.Item.FillsHostChange)

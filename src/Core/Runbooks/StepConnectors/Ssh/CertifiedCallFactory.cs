@@ -45,7 +45,7 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
         }
 
         if (!isRollback && CreateProbedStep(step) is { } probed)
-            return new(probed, probed.Command, host, nonce) { Become = probed.Become };
+            return CreateProbedCall(probed, host);
 
         // These steps have no command of their own to run.
         var usesOnlyScript = step.IsDryRun || step.Undo is not null || (isRollback && step.Rollback!.Automatic);
@@ -62,6 +62,12 @@ public sealed class CertifiedCallFactory(LoginPermit permit, CertifiedCall purpo
             IsGuarded = step.Guard is not null && !isRollback,
         };
         return purpose == CertifiedCall.Step ? StepShellState.AddState(call, isRollback) : call;
+    }
+
+    private ConnectorCall CreateProbedCall(PlannedStep probed, PlannedHost host)
+    {
+        var call = new ConnectorCall(probed, probed.Command, host, nonce) { Become = probed.Become };
+        return probed.Terminal is { Line: null } ? StepShellState.AddState(call, isRollback: false) : call;
     }
 
     private ConnectorCall CreateCheckCall(PlannedStep check, PlannedHost host)
