@@ -1,5 +1,4 @@
 using Cavra.Actors.Retention;
-using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
 using Microsoft.Extensions.DependencyInjection;
@@ -16,14 +15,11 @@ public static class RetentionServiceExtensions
         .AddOutboundService(s => s.GetRequiredService<RetentionSweeper>());
 
     /// <summary>Adds the retention rules and the configured evidence archive.</summary>
-    internal static IServiceCollection AddRetention(this IServiceCollection services, SiloSettings settings)
-    {
-        S3EvidenceArchive.AddHttpClient(services);
-        return services.AddSingleton(settings.Retention.Rules).AddSingleton<IEvidenceArchive>(s => settings.Retention switch
+    internal static IServiceCollection AddRetention(this IServiceCollection services, SiloSettings settings) =>
+        services.AddSingleton(settings.Retention.Rules).AddSingleton<IEvidenceArchive>(_ => settings.Retention switch
         {
-            { Store: { } store } => new S3EvidenceArchive(s.CreateHttpClient(nameof(S3EvidenceArchive)), store, s.GetRequiredService<TimeProvider>()),
+            { Store: { } store } => new S3EvidenceArchive(store),
             { Folder: { } folder } => new FolderEvidenceArchive(folder),
             _ => new NullEvidenceArchive(),
         });
-    }
 }

@@ -1,30 +1,34 @@
 using System.Net;
-using Cavra.Actors.Credentials.Aws;
+using Amazon.Runtime;
+using Amazon.Runtime.Internal;
+using Amazon.S3;
+using Amazon.S3.Model;
 using Cavra.Actors.Retention;
-using Microsoft.Extensions.DependencyInjection;
+using Cavra.Actors.VaultIntegration.Aws;
 
 namespace Cavra.Actors.Silo.Retention;
 
 /// <summary>Archives evidence in an S3-compatible store. The store verifies each upload against the signed content hash.</summary>
-internal sealed class S3EvidenceArchive(HttpClient http, S3StoreSettings store, TimeProvider time) : IEvidenceArchive, IDisposable
+internal sealed class S3EvidenceArchive(S3StoreSettings store) : IEvidenceArchive, IDisposable
 {
-    private const string EmptyBodySha256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+    private readonly AwsEndpoint _endpoint = new(store.Endpoint, store.Region, TimeSpan.FromMinutes(10), mayUseProxy: false);
 
     private string RootUrl => $"s3://{store.Bucket}/{store.Prefix}";
 
-    /// <summary>Registers the HTTP client, which is named after this class.</summary>
-    public static void AddHttpClient(IServiceCollection services) => services
-        .AddHttpClient(nameof(S3EvidenceArchive), client => client.Timeout = TimeSpan.FromMinutes(10))
-        // A redirect would send evidence to a server that is not configured.
-        .ConfigurePrimaryHttpMessageHandler(() => new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false });
-
     public string GetBundleLocation(string name) => RootUrl + name;
 
-    public async Task SaveBundleAsync(string location, Stream bundle, string sha256, CancellationToken cancellationToken)
+    public Task SaveBundleAsync(string location, Stream bundle, string sha256, CancellationToken cancellationToken)
     {
-        using var content = new StreamContent(bundle);
-        using var response = await SendSignedRequestAsync(HttpMethod.Put, location, sha256, content, cancellationToken);
-        if (!response.IsSuccessStatusCode) throw CreateHttpException(response, "could not store");
+        var request = new PutObjectRequest
+        {
+            BucketName = store.Bucket,
+            Key = GetKey(location),
+            InputStream = bundle,
+            AutoCloseStream = false,
+            // Many compatible stores do not accept chunked uploads.
+            UseChunkEncoding = false,
+        };
+        return CallAsync("store", s3 => s3.PutObjectAsync(request, cancellationToken), cancellationToken);
     }
 
     public void MarkAsRetained(string location)
@@ -35,54 +39,81 @@ internal sealed class S3EvidenceArchive(HttpClient http, S3StoreSettings store, 
     public async Task<bool> TryDeleteBundleAsync(string location, CancellationToken cancellationToken)
     {
         if (!location.StartsWith(RootUrl, StringComparison.Ordinal)) return false;
-        using var response = await SendSignedRequestAsync(HttpMethod.Delete, location, EmptyBodySha256, null, cancellationToken);
-        // Evidence buckets often forbid deletion. These statuses are permanent, so a retry would not help.
-        if (response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.MethodNotAllowed or HttpStatusCode.Conflict) return false;
-        return response.IsSuccessStatusCode || response.StatusCode == HttpStatusCode.NotFound
-            ? true
-            : throw CreateHttpException(response, "could not delete");
+        try
+        {
+            await CallAsync("delete", s3 => s3.DeleteObjectAsync(store.Bucket, GetKey(location), cancellationToken), cancellationToken);
+            return true;
+        }
+        catch (RequestFailedException error) when (error.Status is HttpStatusCode.NotFound)
+        {
+            return true;
+        }
+        catch (RequestFailedException error)
+            when (error.Status is HttpStatusCode.Forbidden or HttpStatusCode.MethodNotAllowed or HttpStatusCode.Conflict)
+        {
+            // Evidence buckets often forbid deletion. These statuses are permanent, so a retry would not help.
+            return false;
+        }
     }
 
     public async Task<Stream?> OpenBundleAsync(string location, CancellationToken cancellationToken)
     {
         if (!location.StartsWith(RootUrl, StringComparison.Ordinal)) return null;
-        var response = await SendSignedRequestAsync(HttpMethod.Get, location, EmptyBodySha256, null, cancellationToken);
-        if (response.IsSuccessStatusCode) return await response.Content.ReadAsStreamAsync(cancellationToken);
-        using (response) return response.StatusCode == HttpStatusCode.NotFound ? null : throw CreateHttpException(response, "could not retrieve");
-    }
-
-    public void Dispose() => http.Dispose();
-
-    private async Task<HttpResponseMessage> SendSignedRequestAsync(
-        HttpMethod method, string location, string sha256, HttpContent? content, CancellationToken cancellationToken)
-    {
-        var key = location[$"s3://{store.Bucket}/".Length..];
-        var path = $"/{store.Bucket}/{string.Join('/', key.Split('/').Select(Uri.EscapeDataString))}";
-        var now = time.GetUtcNow();
-        using var request = new HttpRequestMessage(method, new Uri(store.Endpoint, path)) { Content = content };
-        var headers = new SortedDictionary<string, string>(StringComparer.Ordinal)
-        {
-            ["host"] = store.Endpoint.Authority,
-            ["x-amz-content-sha256"] = sha256,
-            ["x-amz-date"] = AwsRequestSigner.FormatTime(now),
-        };
         try
         {
-            var secret = (await File.ReadAllTextAsync(store.SecretFile, cancellationToken)).Trim();
-            var signature = new AwsRequestSigner(store.KeyId, secret, store.Region, "s3");
-            request.Headers.TryAddWithoutValidation("Authorization", signature.CreateAuthorizationHeader(method.Method, path, headers, sha256, now));
-            foreach (var (name, value) in headers) request.Headers.TryAddWithoutValidation(name, value);
-            return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+            var response = await CallAsync("retrieve", s3 => s3.GetObjectAsync(store.Bucket, GetKey(location), cancellationToken), cancellationToken);
+            return response.ResponseStream;
         }
-        catch (Exception e) when (e is HttpRequestException or UnauthorizedAccessException
-            || (e is TaskCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (RequestFailedException error) when (error.Status is HttpStatusCode.NotFound)
         {
-            throw new IOException($"the archive at {store.Endpoint} cannot be reached: {e.Message}", e);
+            return null;
         }
     }
 
-    private IOException CreateHttpException(HttpResponseMessage response, string failedAction) =>
-        new($"the archive at {store.Endpoint} {failedAction} the evidence: HTTP {(int)response.StatusCode}");
+    public void Dispose() => _endpoint.Dispose();
+
+    private string GetKey(string location) => location[$"s3://{store.Bucket}/".Length..];
+
+    private async Task<T> CallAsync<T>(string action, Func<IAmazonS3, Task<T>> call, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var s3 = await CreateClientAsync(cancellationToken);
+            return await call(s3);
+        }
+        catch (Exception error) when (error is UnauthorizedAccessException || AwsEndpoint.IsRequestFailure(error, cancellationToken))
+        {
+            var message = $"the archive at {store.Endpoint} could not {action} the evidence: {AwsEndpoint.DescribeFailure(error)}";
+            throw new RequestFailedException(message, (error as AmazonServiceException)?.StatusCode);
+        }
+    }
+
+    private async Task<IAmazonS3> CreateClientAsync(CancellationToken cancellationToken)
+    {
+        var secret = (await File.ReadAllTextAsync(store.SecretFile, cancellationToken)).Trim();
+        if (secret.Length == 0) throw new IOException($"{store.SecretFile} is empty");
+        var config = _endpoint.CreateConfig<AmazonS3Config>();
+        config.ForcePathStyle = true;
+        // Many compatible stores reject the SDK's optional checksums.
+        config.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
+        config.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
+        return new SingleRegionS3Client(new BasicAWSCredentials(store.KeyId, secret), config);
+    }
+
+    private sealed class RequestFailedException(string message, HttpStatusCode? status) : IOException(message)
+    {
+        public HttpStatusCode? Status => status;
+    }
+
+    /// <summary>After an HTTP 400, the default retry policy for S3 asks <c>s3.amazonaws.com</c> for the bucket's region, over plain HTTP.</summary>
+    private sealed class SingleRegionS3Client(AWSCredentials credentials, AmazonS3Config config) : AmazonS3Client(credentials, config)
+    {
+        protected override void CustomizeRuntimePipeline(RuntimePipeline pipeline)
+        {
+            base.CustomizeRuntimePipeline(pipeline);
+            pipeline.ReplaceHandler<RetryHandler>(new RetryHandler(new StandardRetryPolicy(Config)));
+        }
+    }
 }
 
 /// <summary>The archive that is used when none is configured, which means that retention deletes nothing.</summary>

@@ -12,7 +12,6 @@ public sealed class HttpClientServicesTests(ApiFixture fixture)
     [Theory]
     [InlineData("JwksKeyCache", true, true)]
     [InlineData("HostSourceReader", false, true)]
-    [InlineData("S3EvidenceArchive", false, false)]
     [InlineData("PagerDutyScheduleClient", false, false)]
     [InlineData("NotificationSender", false, true)]
     [InlineData("AssuranceNotificationSender", false, true)]

@@ -28,6 +28,9 @@ internal sealed class ObjectStoreStandIn : IAsyncDisposable
     /// <summary>Whether every request fails with 503, as when a store is full or being migrated.</summary>
     public bool IsUnavailable { get; set; }
 
+    /// <summary>The address to which every request is redirected, or null.</summary>
+    public Uri? RedirectTarget { get; set; }
+
     public static async Task<ObjectStoreStandIn> StartAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -48,6 +51,7 @@ internal sealed class ObjectStoreStandIn : IAsyncDisposable
         var (request, path) = (context.Request, context.Request.Path.Value!);
         var hash = Convert.ToHexStringLower(SHA256.HashData(body.ToArray()));
         if (IsUnavailable) context.Response.StatusCode = 503;
+        else if (RedirectTarget is { } other) context.Response.Redirect(other.AbsoluteUri, permanent: false, preserveMethod: true);
         else if (request.Headers["x-amz-content-sha256"] != hash || !HasValidSignature(request)) context.Response.StatusCode = 403;
         else if (request.Method == "PUT") Objects[path] = body.ToArray();
         else if (request.Method == "DELETE") context.Response.StatusCode = Objects.TryRemove(path, out _) ? 204 : 404;
@@ -63,8 +67,9 @@ internal sealed class ObjectStoreStandIn : IAsyncDisposable
         var signedHeaders = parts["SignedHeaders"];
         var headerLines = string.Concat(signedHeaders.Split(';').Select(n => $"{n}:{request.Headers[n]}\n"));
         // Use the raw request target: decoding and re-encoding changes a name that contains a percent sign.
-        var target = request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        var canonical = $"{request.Method}\n{target}\n\n{headerLines}\n{signedHeaders}\n{request.Headers["x-amz-content-sha256"]}";
+        var target = request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+        var query = request.QueryString.ToString().TrimStart('?');
+        var canonical = $"{request.Method}\n{target}\n{query}\n{headerLines}\n{signedHeaders}\n{request.Headers["x-amz-content-sha256"]}";
         var stringToSign =
             $"AWS4-HMAC-SHA256\n{request.Headers["x-amz-date"]}\n{scope}\n{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(canonical)))}";
         var key = Encoding.UTF8.GetBytes("AWS4" + Secret);

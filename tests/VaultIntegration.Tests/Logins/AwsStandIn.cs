@@ -57,7 +57,8 @@ internal sealed class AwsStandIn : IAsyncDisposable
     }
 
     private static Task WriteStsErrorAsync(HttpContext context, string code) => LoopbackServer.WriteResponseAsync(
-        context, 403, "text/xml", $"<ErrorResponse><Error><Code>{code}</Code><Message>planted-message</Message></Error></ErrorResponse>");
+        context, 403, "text/xml",
+        $"<ErrorResponse><Error><Code>{code}</Code><Message>Bad {WebIdentityToken}\n{SessionToken}</Message></Error></ErrorResponse>");
 
     private async Task HandleRequestAsync(HttpContext context)
     {

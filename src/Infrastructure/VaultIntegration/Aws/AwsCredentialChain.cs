@@ -1,4 +1,5 @@
-using System.Xml;
+using Amazon.Runtime;
+using Amazon.SecurityToken.Model;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.VaultIntegration.Logins;
 
@@ -7,7 +8,7 @@ namespace Cavra.Actors.VaultIntegration.Aws;
 /// <summary>
 /// Gets AWS credentials from the first configured source, in the order of the AWS SDKs: environment, web identity token, container endpoint, instance
 /// metadata. It contacts only addresses that the settings or the environment name. If a source fails, it does not try the next one, which could
-/// belong to another identity.
+/// belong to another identity. The SDK's own chain and its container and instance providers choose their addresses themselves (ADR 58).
 /// </summary>
 internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeout, Func<string, string?> environment, TimeProvider time)
 {
@@ -29,7 +30,7 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
         {
             return _cached = await FetchFromFirstSourceAsync(cancellationToken);
         }
-        catch (Exception error) when (error is JsonException or XmlException or FormatException or KeyNotFoundException or InvalidOperationException)
+        catch (JsonException)
         {
             throw AwsCredentialHttpClient.CreateError("the credential source sent a response that contains no credentials");
         }
@@ -51,17 +52,13 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
 
     private async Task<AwsCredentials> AssumeRoleAsync(string tokenFile, CancellationToken cancellationToken)
     {
-        using var form = new FormUrlEncodedContent(new Dictionary<string, string>(StringComparer.Ordinal)
+        var request = new AssumeRoleWithWebIdentityRequest
         {
-            ["Action"] = "AssumeRoleWithWebIdentity",
-            ["Version"] = "2011-06-15",
-            ["RoleArn"] = GetRequiredVariable("AWS_ROLE_ARN"),
-            ["RoleSessionName"] = GetVariable("AWS_ROLE_SESSION_NAME") ?? "cavra",
-            ["WebIdentityToken"] = await VaultSecretFileReader.ReadSecretAsync(tokenFile, WebIdentityFile, cancellationToken),
-        });
-        using var sts = new AwsCredentialHttpClient("STS", options.StsEndpoint, timeout, mayUseProxy: true);
-        var response = AwsCredentialHttpClient.ParseXml(await sts.SendAsync(HttpMethod.Post, "", null, form, cancellationToken));
-        return CreateCredentials(name => AwsCredentialHttpClient.FindElementText(response, name), "SessionToken");
+            RoleArn = GetRequiredVariable("AWS_ROLE_ARN"),
+            RoleSessionName = GetVariable("AWS_ROLE_SESSION_NAME") ?? "cavra",
+            WebIdentityToken = await VaultSecretFileReader.ReadSecretAsync(tokenFile, WebIdentityFile, cancellationToken),
+        };
+        return await new StsClient(options, timeout).AssumeRoleWithWebIdentityAsync(request, cancellationToken);
     }
 
     private async Task<AwsCredentials> FetchFromContainerAsync(Uri address, CancellationToken cancellationToken)
@@ -70,8 +67,7 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
             ? await VaultSecretFileReader.ReadTokenAsync(file, ContainerTokenFile, cancellationToken)
             : GetVariable("AWS_CONTAINER_AUTHORIZATION_TOKEN");
         using var endpoint = new AwsCredentialHttpClient("the container endpoint", address, timeout);
-        return ParseCredentialsJson(
-            await endpoint.SendAsync(HttpMethod.Get, "", token is null ? null : ("Authorization", token), null, cancellationToken));
+        return ParseCredentialsJson(await endpoint.SendAsync(HttpMethod.Get, "", token is null ? null : ("Authorization", token), cancellationToken));
     }
 
     // IMDSv2 only: every instance supports it.
@@ -80,11 +76,11 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
         const string roles = "/latest/meta-data/iam/security-credentials/";
         using var endpoint = new AwsCredentialHttpClient("the instance metadata service", address, timeout);
         var lifetime = ("X-aws-ec2-metadata-token-ttl-seconds", "60");
-        var token = ("X-aws-ec2-metadata-token", await endpoint.SendAsync(HttpMethod.Put, "/latest/api/token", lifetime, null, cancellationToken));
-        var role = (await endpoint.SendAsync(HttpMethod.Get, roles, token, null, cancellationToken)).Split('\n')[0].Trim();
+        var token = ("X-aws-ec2-metadata-token", await endpoint.SendAsync(HttpMethod.Put, "/latest/api/token", lifetime, cancellationToken));
+        var role = (await endpoint.SendAsync(HttpMethod.Get, roles, token, cancellationToken)).Split('\n')[0].Trim();
         if (role.Length == 0 || !role.All(c => char.IsAsciiLetterOrDigit(c) || "+=,.@_-".Contains(c)))
             throw AwsCredentialHttpClient.CreateError("the instance has no IAM role: attach an instance profile");
-        return ParseCredentialsJson(await endpoint.SendAsync(HttpMethod.Get, roles + role, token, null, cancellationToken));
+        return ParseCredentialsJson(await endpoint.SendAsync(HttpMethod.Get, roles + role, token, cancellationToken));
     }
 
     private Uri? FindContainerUrl()
@@ -107,15 +103,12 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
 
     private static AwsCredentials ParseCredentialsJson(string json)
     {
-        using var document = JsonDocument.Parse(json);
-        return CreateCredentials(name => document.RootElement.TryGetProperty(name, out var value) ? value.GetString() : null, "Token");
+        var issued = JsonSerializer.Deserialize<URIBasedRefreshingCredentialHelper.SecurityCredentials>(json);
+        if (issued is not { AccessKeyId.Length: > 0, SecretAccessKey.Length: > 0 })
+            throw new JsonException();
+        DateTimeOffset? expiry = issued.Expiration == default ? null : issued.Expiration.ToUniversalTime();
+        return new(issued.AccessKeyId, issued.SecretAccessKey, issued.Token, expiry);
     }
-
-    internal static AwsCredentials CreateCredentials(Func<string, string?> field, string tokenField) => new(
-        field("AccessKeyId") is { Length: > 0 } keyId ? keyId : throw new FormatException(),
-        field("SecretAccessKey") is { Length: > 0 } secret ? secret : throw new FormatException(),
-        field(tokenField),
-        field("Expiration") is { } expiry ? DateTimeOffset.Parse(expiry, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal) : null);
 
     private string? GetVariable(string variable) => environment(variable)?.Trim() is { Length: > 0 } value ? value : null;
 

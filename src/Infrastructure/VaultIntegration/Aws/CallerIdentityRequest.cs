@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
-using Cavra.Actors.Credentials.Aws;
+using Amazon;
+using Amazon.Runtime.Signing;
 using Cavra.Actors.Credentials.Vault;
 
 namespace Cavra.Actors.VaultIntegration.Aws;
@@ -14,17 +14,23 @@ internal sealed record CallerIdentityRequest(string Url, string HeadersJson)
 
     internal static CallerIdentityRequest CreateSigned(AwsLoginOptions options, AwsCredentials credentials, DateTimeOffset now)
     {
-        var headers = new SortedDictionary<string, string>(StringComparer.Ordinal)
+        var request = new AWSSigningRequest
         {
-            ["content-type"] = "application/x-www-form-urlencoded; charset=utf-8",
-            ["host"] = options.StsEndpoint.Authority,
-            ["x-amz-date"] = AwsRequestSigner.FormatTime(now),
+            HttpMethod = HttpMethod.Post,
+            RequestUri = options.StsEndpoint,
+            Content = Encoding.ASCII.GetBytes(Body),
+            Headers = { ["Content-Type"] = "application/x-www-form-urlencoded; charset=utf-8", ["Host"] = options.StsEndpoint.Authority },
         };
-        if (credentials.SessionToken is { } token) headers["x-amz-security-token"] = token;
-        if (options.ServerId is { } serverId) headers["x-vault-aws-iam-server-id"] = serverId;
-        var signature = new AwsRequestSigner(credentials.AccessKeyId, credentials.SecretAccessKey, options.Region, "sts");
-        var bodyHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(Body)));
-        headers["authorization"] = signature.CreateAuthorizationHeader("POST", "/", headers, bodyHash, now);
+        if (options.ServerId is { } serverId)
+            request.Headers["X-Vault-AWS-IAM-Server-ID"] = serverId;
+        var signature = AWSSigV4Signer.Sign(request, new()
+        {
+            Credentials = credentials.ToSdkCredentials(),
+            Region = RegionEndpoint.GetBySystemName(options.Region),
+            Service = "sts",
+            SignedAt = now.UtcDateTime,
+        });
+        var headers = request.Headers.Concat(signature.Headers);
         var json = JsonSerializer.Serialize(headers.ToDictionary(header => header.Key, header => new[] { header.Value }, StringComparer.Ordinal));
         return new(options.StsEndpoint.AbsoluteUri, json);
     }
