@@ -1,5 +1,5 @@
-using System.Buffers;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli;
 
@@ -31,33 +31,24 @@ internal static class UserTextFileReader
         }
     }
 
-    /// <summary>
-    /// Converts a file's bytes to UTF-8 for the API. A byte-order mark is honored. Without one, the file must be valid UTF-8, because
-    /// guessing the encoding could change the text.
-    /// </summary>
-    internal static byte[] ConvertToUtf8(string path, byte[] bytes)
+    /// <inheritdoc cref="ReadBytesAsync"/>
+    internal static async Task<string> ReadTextAsync(
+        CliContext context, string path, int maxBytes, string maxSizeText, CancellationToken cancellationToken) =>
+        Decode(path, await ReadBytesAsync(context, path, maxBytes, maxSizeText, cancellationToken));
+
+    /// <exception cref="CliFailureException">The file cannot be decoded.</exception>
+    internal static string Decode(string path, byte[] bytes)
     {
-        if (bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..])
-            return Encoding.UTF8.GetBytes((bytes[0] == 0xFF ? Encoding.Unicode : Encoding.BigEndianUnicode).GetString(bytes, 2, bytes.Length - 2));
-        var text = bytes.AsSpan(bytes is [0xEF, 0xBB, 0xBF, ..] ? 3 : 0);
-        var validLength = GetValidUtf8Length(text);
-        if (validLength == text.Length)
-            return text.ToArray();
-        var validPrefix = text[..validLength];
-        var line = validPrefix.Count((byte)'\n') + 1;
-        var column = Encoding.UTF8.GetCharCount(validPrefix[(validPrefix.LastIndexOf((byte)'\n') + 1)..]) + 1;
-        throw new CliFailureException($"{path}:{line}:{column}: the file is not UTF-8 (byte {text[validLength]:X2}). Save it as UTF-8 and try again.",
-            ExitCodes.Usage);
+        try
+        {
+            return TextFileDecoder.Decode(bytes);
+        }
+        catch (TextFileException error)
+        {
+            throw new CliFailureException(error.Describe(path == "-" ? "standard input" : path), ExitCodes.Usage);
+        }
     }
 
-    /// <summary>
-    /// Returns the length of the valid UTF-8 prefix. A zero byte is treated as invalid, which detects UTF-16 without a byte-order mark.
-    /// </summary>
-    private static int GetValidUtf8Length(ReadOnlySpan<byte> bytes)
-    {
-        var offset = 0;
-        while (offset < bytes.Length && bytes[offset] != 0 && Rune.DecodeFromUtf8(bytes[offset..], out _, out var length) == OperationStatus.Done)
-            offset += length;
-        return offset;
-    }
+    /// <summary>Converts a file's bytes to UTF-8 without a byte order mark, for the API.</summary>
+    internal static byte[] ConvertToUtf8(string path, byte[] bytes) => Encoding.UTF8.GetBytes(Decode(path, bytes));
 }

@@ -69,6 +69,16 @@ public sealed class RedactionPatternTests
     [Fact]
     public void Load_MissingFile_Throws() => Should.Throw<RedactionRulesException>(() => RedactionRules.Load("/nonexistent/redaction"));
 
+    [Fact]
+    public void Load_Latin1File_Throws()
+    {
+        var path = Path.GetTempFileName();
+        File.WriteAllText(path, "key: cl\u00E9-[0-9]{8}", Encoding.Latin1);
+
+        Should.Throw<RedactionRulesException>(() => RedactionRules.Load(path)).Message.ShouldContain("UTF-8");
+        File.Delete(path);
+    }
+
     // A match can start at any position. Every character that a match covers is masked.
     private static string MaskWithRegex(Regex regex, string text)
     {

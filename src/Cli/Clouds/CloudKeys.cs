@@ -47,7 +47,7 @@ internal sealed class CloudKeys
             return null;
         var text = path == "-" && call.Context.CanPrompt
             ? await (await AnswerReader.OpenAsync(call.Context))!.AskAsync($"Token of the {login} login: ", isSecret: true)
-            : await ReadFileAsync(call, path);
+            : await UserTextFileReader.ReadTextAsync(call.Context, path, MaxBytes, "16 KiB", call.CancellationToken);
         _texts[login] = text;
         var id = _credentials.Add(cloud, login, text) ?? throw new CliFailureException($"the {login} key is empty.", ExitCodes.Usage);
         return _credentials.HasRepeatedSecret
@@ -75,14 +75,6 @@ internal sealed class CloudKeys
 
     internal Task<T> SaveWithAsync<T>(ApiCommandContext call, string environment, InventoryCloud? stored, Func<Task<T>> saveCloud) =>
         _credentials.SaveWithAsync(call, environment, stored is null ? null : GetIds(stored), saveCloud);
-
-    /// <summary>A byte order mark selects the encoding, and is not part of the key.</summary>
-    private static async Task<string> ReadFileAsync(ApiCommandContext call, string path)
-    {
-        var content = await UserTextFileReader.ReadBytesAsync(call.Context, path, MaxBytes, "16 KiB", call.CancellationToken);
-        using var reader = new StreamReader(new MemoryStream(content), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
-        return await reader.ReadToEndAsync(call.CancellationToken);
-    }
 
     private static string GetOptionName(string login) => $"--{login}-key-file";
 

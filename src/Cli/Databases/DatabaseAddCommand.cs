@@ -20,9 +20,8 @@ internal sealed class DatabaseAddCommand
     private readonly Option<bool> _replace = new("--replace") { Description = "Replace the database if one with this name already exists" };
     private readonly DatabasePasswords _passwords = new();
 
-    internal static async Task<string> ReadAuthorityAsync(ApiCommandContext call, string path) => Encoding.UTF8.GetString(
-        await UserTextFileReader.ReadBytesAsync(
-            call.Context, path, KubeClusterValidator.MaxCertificateAuthorityLength, "16 KiB", call.CancellationToken));
+    internal static Task<string> ReadAuthorityAsync(ApiCommandContext call, string path) =>
+        UserTextFileReader.ReadTextAsync(call.Context, path, KubeClusterValidator.MaxCertificateAuthorityLength, "16 KiB", call.CancellationToken);
 
     internal static void ValidatePasswordOptions(CommandResult result)
     {

@@ -21,8 +21,7 @@ internal sealed class DatabasePasswords
     {
         var id = path == "-" && call.Context.CanPrompt
             ? await AskAsync(call, database, user, $"Password of the {user} user")
-            : _credentials.Add(database, user, Encoding.UTF8.GetString(
-                await UserTextFileReader.ReadBytesAsync(call.Context, path, MaxBytes, "4 KiB", call.CancellationToken)));
+            : _credentials.Add(database, user, await UserTextFileReader.ReadTextAsync(call.Context, path, MaxBytes, "4 KiB", call.CancellationToken));
         return id ?? throw new CliFailureException($"the password of the {user} user is empty.", ExitCodes.Usage);
     }
 

@@ -96,8 +96,8 @@ internal sealed class SqlCommand
         if (text == "-" || path is not null || (text is null && !call.Context.CanPrompt))
         {
             path ??= "-";
-            var bytes = await UserTextFileReader.ReadBytesAsync(call.Context, path, AdHocCommand.MaxSqlLength, "1 MiB", call.CancellationToken);
-            text = Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(path, bytes)).Replace("\r\n", "\n", StringComparison.Ordinal);
+            text = await UserTextFileReader.ReadTextAsync(call.Context, path, AdHocCommand.MaxSqlLength, "1 MiB", call.CancellationToken);
+            text = text.Replace("\r\n", "\n", StringComparison.Ordinal);
         }
 
         return !string.IsNullOrWhiteSpace(text) ? (text, path) : throw new CliFailureException(

@@ -37,7 +37,7 @@ internal sealed class EditDraft
         if (!File.Exists(FilePath) || !File.Exists(OriginalPath))
             return null;
         var original = Encoding.UTF8.GetString(File.ReadAllBytes(OriginalPath));
-        var text = Read() ?? File.ReadAllText(FilePath);
+        var text = Read() ?? UserTextFileReader.Decode(FilePath, File.ReadAllBytes(FilePath));
         return text == original || _file.CreateEdit(text).Patch.Length == 0 ? null : (original, text);
     }
 

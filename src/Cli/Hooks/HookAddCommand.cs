@@ -130,8 +130,8 @@ internal sealed class HookAddCommand(CliContext context)
     {
         try
         {
-            var bytes = await HookRequestBodyHelper.ReadInputFileAsync(call.Context, path, call.CancellationToken);
-            return ApiValue.Parse(Encoding.UTF8.GetString(bytes)) is { IsObject: true } hook
+            var text = await HookRequestBodyHelper.ReadInputFileAsync(call.Context, path, call.CancellationToken);
+            return ApiValue.Parse(text) is { IsObject: true } hook
                 ? [.. hook.Properties.Where(field => !ReadOnlyFields.Contains(field.Key))]
                 : throw new CliFailureException($"{path} does not contain a JSON object.", ExitCodes.Usage);
         }

@@ -8,9 +8,8 @@ internal static class HookRequestBodyHelper
     // The API's maximum request body size.
     private const int MaxBytes = 1 << 20;
 
-    internal static async Task<byte[]> ReadInputFileAsync(CliContext context, string path, CancellationToken cancellationToken) =>
-        UserTextFileReader.ConvertToUtf8(
-            path, await UserTextFileReader.ReadBytesAsync(context, path, MaxBytes, $"{MaxBytes} bytes", cancellationToken));
+    internal static Task<string> ReadInputFileAsync(CliContext context, string path, CancellationToken cancellationToken) =>
+        UserTextFileReader.ReadTextAsync(context, path, MaxBytes, $"{MaxBytes} bytes", cancellationToken);
 
     internal static ByteArrayContent CreateJsonContent(byte[] bytes) =>
         new(bytes) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };

@@ -21,7 +21,7 @@ internal static class HookSecretCommand
         return command.WithApiHandler(context, "admin", async call =>
         {
             var providedSecret = call.GetValue(file) is { } path
-                ? Encoding.UTF8.GetString(await HookRequestBodyHelper.ReadInputFileAsync(context, path, call.CancellationToken)).Trim()
+                ? (await HookRequestBodyHelper.ReadInputFileAsync(context, path, call.CancellationToken)).Trim()
                 : null;
             var saved = await call.Client.Hooks[call.GetValue(name)].Secret.PostAsync(
                 new HookSecretRequest { Secret = providedSecret }, call.CancellationToken);

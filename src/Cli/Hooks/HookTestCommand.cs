@@ -20,7 +20,7 @@ internal static class HookTestCommand
         var command = new Command("test", "Test how a webhook would handle an alert payload, without starting a run") { file, hook };
         return command.WithApiHandler(context, "viewer", async call =>
         {
-            var bytes = await HookRequestBodyHelper.ReadInputFileAsync(context, call.GetValue(file), call.CancellationToken);
+            var bytes = Encoding.UTF8.GetBytes(await HookRequestBodyHelper.ReadInputFileAsync(context, call.GetValue(file), call.CancellationToken));
             using var body = HookRequestBodyHelper.CreateJsonContent(bytes);
             var name = call.GetValue(hook) ?? await GetSingleHookNameAsync(call);
             var result = await call.Client.Hooks[name].Test.PostAsync(body, call.CancellationToken);

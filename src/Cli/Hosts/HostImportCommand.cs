@@ -103,7 +103,7 @@ internal sealed class HostImportCommand(CliContext context)
             AllowMissing = call.GetValue(_allowMissing) ? true : null,
             DryRun = call.GetValue(_dryRun) ? true : null,
         };
-        var text = Encoding.UTF8.GetString(bytes).TrimStart('\uFEFF');
+        var text = UserTextFileReader.Decode(path, bytes);
         var isSshConfig = options.Format is null or "ssh-config" && SshConfigFile.IsSshConfig(text);
         if (isSshConfig)
         {

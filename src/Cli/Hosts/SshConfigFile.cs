@@ -41,10 +41,10 @@ internal sealed class SshConfigFile(CliContext context)
 
             foreach (var path in arguments.SelectMany(ListFiles))
             {
-                var bytes = await UserTextFileReader.ReadBytesAsync(
+                var included = await UserTextFileReader.ReadTextAsync(
                     context, path, HostFile.MaxBytes, $"{HostFile.MaxBytes >> 20} MiB", context.CancellationToken);
                 _text.Append(SshConfigLogins.IncludeStart).Append('\n');
-                await AppendAsync(Encoding.UTF8.GetString(bytes), depth + 1);
+                await AppendAsync(included, depth + 1);
                 _text.Append(SshConfigLogins.IncludeEnd).Append('\n');
             }
         }

@@ -133,8 +133,8 @@ internal static class InvestigateCommand
         // An implicit investigation can be viewed, but not joined.
         if (GeneratedTicket.IsGenerated(ticket) && (profile ?? cluster ?? reason ?? file) is null)
             return await InvestigationResolver.GetLatestForTicketAsync(call, ticket);
-        var page = file is null ? null : Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(file, await UserTextFileReader.ReadBytesAsync(
-            call.Context, file, MaxPageLength, $"{MaxPageLength / 1024} KiB", call.CancellationToken)));
+        var page = file is null ? null : await UserTextFileReader.ReadTextAsync(
+            call.Context, file, MaxPageLength, $"{MaxPageLength / 1024} KiB", call.CancellationToken);
         try
         {
             var request = new InvestigationRequest

@@ -131,12 +131,11 @@ internal sealed class KubeAddCommand
     {
         if (call.GetValue(_kubeconfig) is not { } file)
             return (cluster, null);
-        var bytes = await UserTextFileReader.ReadBytesAsync(call.Context, file, KubeconfigReader.MaxBytes, "4 MiB", call.CancellationToken);
+        var text = await UserTextFileReader.ReadTextAsync(call.Context, file, KubeconfigReader.MaxBytes, "4 MiB", call.CancellationToken);
         var folder = Path.GetDirectoryName(Path.GetFullPath(file, call.Context.CurrentDirectory))!;
         try
         {
-            var config = new KubeconfigReader(
-                Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(file, bytes)), call.GetValue(_context), path => ReadFile(path, folder));
+            var config = new KubeconfigReader(text, call.GetValue(_context), path => ReadFile(path, folder));
             var secret = call.GetValue(CredentialOption) is not null ? null
                 : call.GetValue(_credentialStdin) ? await ReadStdinAsync(call) : config.ReadCredential();
             var contextNamespace = config.Namespace is { } name && (cluster.Namespaces.IsEmpty || cluster.Namespaces.Contains(name)) ? name : null;
@@ -173,8 +172,8 @@ internal sealed class KubeAddCommand
     internal static async Task<string> ReadStdinAsync(ApiCommandContext call) => call.Context.CanPrompt
         ? throw new CliFailureException(
             "--credential-stdin does not read from a terminal, because the token would be visible. Pipe the token to this command, or redirect it from a file.", ExitCodes.Usage)
-        : Encoding.UTF8.GetString(await UserTextFileReader.ReadBytesAsync(
-            call.Context, "-", SecretBuffer.MaxSecretBytes, $"{SecretBuffer.MaxSecretBytes} bytes", call.CancellationToken));
+        : await UserTextFileReader.ReadTextAsync(
+            call.Context, "-", SecretBuffer.MaxSecretBytes, $"{SecretBuffer.MaxSecretBytes} bytes", call.CancellationToken);
 
     /// <summary>Returns the secret as it is stored, or throws if a worker could not use it.</summary>
     internal static string ValidateSecret(string secret)

@@ -149,7 +149,7 @@ internal sealed class ChannelAddCommand
         {
             value = path == StandardInput && call.Context.CanPrompt
                 ? await (await AnswerReader.OpenAsync(call.Context))!.AskAsync($"Enter the {name} (input is hidden): ", isSecret: true)
-                : Encoding.UTF8.GetString(await HookRequestBodyHelper.ReadInputFileAsync(call.Context, path, call.CancellationToken));
+                : await HookRequestBodyHelper.ReadInputFileAsync(call.Context, path, call.CancellationToken);
         }
         catch (EndOfStreamException)
         {

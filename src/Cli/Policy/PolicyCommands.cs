@@ -95,7 +95,7 @@ internal static class PolicyCommands
         try
         {
             var bytes = await File.ReadAllBytesAsync(Path.GetFullPath(path, context.CurrentDirectory), cancellationToken);
-            return Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(path, bytes));
+            return UserTextFileReader.Decode(path, bytes);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -1,11 +1,13 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
+using System.Xml;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Importers;
 using Cavra.Actors.Importers.Ansible;
 using Cavra.Actors.Importers.Awx;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
@@ -41,7 +43,7 @@ internal static class RunbookImportCommand
             if (runbookId is not null && !RunbookIdRegex.IsMatch(runbookId))
                 throw new CliFailureException(
                     $"{runbookId} is not a valid runbook ID. Use letters, digits, dots, dashes or underscores.", ExitCodes.Usage);
-            var text = Encoding.UTF8.GetString(ReadSourceFile(context, path));
+            var text = ReadSourceFile(context, path);
             var location = parsed.GetValue(connector) is null ? null : LocatePlaybook(context.CurrentDirectory, path, parsed.GetValue(target));
             if (location is null
                 && TranslateImportErrors(path, () => AwxExportImporter.ImportIfExport(path, text, context.Time.GetUtcNow())) is { } folder)
@@ -109,7 +111,7 @@ internal static class RunbookImportCommand
         }
     }
 
-    private static byte[] ReadSourceFile(CliContext context, string path)
+    private static string ReadSourceFile(CliContext context, string path)
     {
         try
         {
@@ -117,7 +119,7 @@ internal static class RunbookImportCommand
             // Read one byte past the limit to detect oversized input, even from a stream that has no length.
             var bytes = new byte[ImportedRunbook.MaxBytes + 1];
             var count = input.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            return count <= ImportedRunbook.MaxBytes ? ConvertToUtf8(path, bytes[..count])
+            return count <= ImportedRunbook.MaxBytes ? Decode(path, bytes[..count])
                 : throw new CliFailureException($"{ImportException.TooLarge}: {path} is larger than {ImportedRunbook.MaxBytes >> 20} MiB");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -126,22 +128,36 @@ internal static class RunbookImportCommand
         }
     }
 
-    /// <summary>Converts a file to UTF-8. XML uses its declared encoding, and all other files follow the encoding rules for runbooks.</summary>
-    private static byte[] ConvertToUtf8(string path, byte[] bytes)
+    /// <summary>Only XML can declare an encoding other than Unicode.</summary>
+    private static string Decode(string path, byte[] bytes)
     {
-        var name = XmlEncodingRegex.Match(Encoding.Latin1.GetString(bytes, 0, Math.Min(bytes.Length, 200))).Groups["name"].Value;
-        if (name.Length == 0 || name.StartsWith("utf-", StringComparison.OrdinalIgnoreCase)) return UserTextFileReader.ConvertToUtf8(path, bytes);
+        var name = ReadDeclaredEncoding(bytes);
+        if (name is null || name.StartsWith("utf-", StringComparison.OrdinalIgnoreCase)) return UserTextFileReader.Decode(path, bytes);
         try
         {
-            var (encoder, decoder) = (EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
-            var encoding = CodePagesEncodingProvider.Instance.GetEncoding(name, encoder, decoder) ?? Encoding.GetEncoding(name, encoder, decoder);
-            return Encoding.UTF8.GetBytes(encoding.GetString(bytes));
+            Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
+            return Encoding.GetEncoding(name, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback).GetString(bytes);
         }
         catch (ArgumentException)
         {
             throw new CliFailureException(
                 $"{path}:1: the file declares the encoding {name} but is not valid in that encoding. Save it as UTF-8 and try "
                     + "again.", ExitCodes.Usage);
+        }
+    }
+
+    private static string? ReadDeclaredEncoding(byte[] bytes)
+    {
+        if (!bytes.AsSpan().StartsWith("<?xml"u8)) return null;
+        try
+        {
+            using var reader = XmlReader.Create(new StringReader(TextFileDecoder.DecodeLossy(bytes)));
+            return reader.Read() ? reader.GetAttribute("encoding") : null;
+        }
+        catch (XmlException)
+        {
+            // The importer reports the error with its line.
+            return null;
         }
     }
 
@@ -158,9 +174,6 @@ internal static class RunbookImportCommand
             throw new CliFailureException($"cannot write {name}: {e.Message}", ExitCodes.Usage);
         }
     }
-
-    private static BoundedRegex XmlEncodingRegex => field ??= new(
-        """\A<\?xml\s[^>]*encoding=["'](?<name>[A-Za-z0-9._-]+)["']""", RegexOptions.ExplicitCapture);
 
     private static BoundedRegex RunbookIdRegex => field ??= new(
         @"\Arb-[A-Za-z0-9][A-Za-z0-9._-]{0,123}\z", RegexOptions.ExplicitCapture, limitMs: 30_000);

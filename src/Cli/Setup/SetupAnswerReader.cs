@@ -36,8 +36,7 @@ internal sealed class SetupAnswerReader(CliContext context, ParseResult parsed)
         return (await reader!.AskAsync(label + ": ", isSecret: true)).Trim() is { Length: > 0 } answer ? answer : null;
     }
 
-    internal async Task<string> ReadFileAsync(string path) => Encoding.UTF8.GetString(
-        UserTextFileReader.ConvertToUtf8(path, await UserTextFileReader.ReadBytesAsync(context, path, MaxFileBytes, "1 MiB", CancellationToken)));
+    internal Task<string> ReadFileAsync(string path) => UserTextFileReader.ReadTextAsync(context, path, MaxFileBytes, "1 MiB", CancellationToken);
 
     internal string? ReadOption(Option<string?> option, string? fallback, Func<string, string?> check) =>
         (parsed.GetValue(option) ?? fallback) is { } value ? Validate(option.Name, value, check) : null;

@@ -84,8 +84,8 @@ internal sealed class SourceAddCommand(CliContext context)
         ? (int)interval.TotalSeconds
         : throw new CliFailureException($"--every {text} must be a duration such as 30s or 5m.", ExitCodes.Usage);
 
-    internal static async Task<string> ReadSignersAsync(ApiCommandContext call, string file) =>
-        Encoding.UTF8.GetString(await UserTextFileReader.ReadBytesAsync(call.Context, file, MaxSignersFileBytes, "64 KiB", call.CancellationToken));
+    internal static Task<string> ReadSignersAsync(ApiCommandContext call, string file) =>
+        UserTextFileReader.ReadTextAsync(call.Context, file, MaxSignersFileBytes, "64 KiB", call.CancellationToken);
 
     private Command BuildCommand()
     {

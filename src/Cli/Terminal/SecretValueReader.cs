@@ -20,8 +20,8 @@ internal static class SecretValueReader
         if (path == "-" && call.Context.CanPrompt)
             throw new CliFailureException("the terminal would show the secret. To type it without echo, use --secret NAME.", ExitCodes.Usage);
         var limit = string.Create(CultureInfo.InvariantCulture, $"{maxBytes / 1024} KiB");
-        var bytes = await UserTextFileReader.ReadBytesAsync(call.Context, path, maxBytes, limit, call.CancellationToken);
-        return Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(path, bytes)).TrimEnd('\r', '\n');
+        var text = await UserTextFileReader.ReadTextAsync(call.Context, path, maxBytes, limit, call.CancellationToken);
+        return text.TrimEnd('\r', '\n');
     }
 
     /// <summary>Asks without echo. Returns an empty string if the input ends.</summary>

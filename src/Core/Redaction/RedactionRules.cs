@@ -61,7 +61,11 @@ public sealed class RedactionRules
     {
         try
         {
-            return Parse(File.ReadAllText(path));
+            return Parse(File.ReadAllText(path, new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true)));
+        }
+        catch (DecoderFallbackException)
+        {
+            throw new RedactionRulesException([$"{path} is not UTF-8. Save it as UTF-8."]);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

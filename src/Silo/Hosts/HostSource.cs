@@ -4,6 +4,7 @@ using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.Hosts;
 
@@ -44,7 +45,7 @@ public sealed record HostSource
         if (path is null) return [];
         try
         {
-            var sources = JsonSerializer.Deserialize<ImmutableArray<HostSource>>(File.ReadAllBytes(path), JsonOptions);
+            var sources = JsonSerializer.Deserialize<ImmutableArray<HostSource>>(TextFileDecoder.Decode(File.ReadAllBytes(path)), JsonOptions);
             if (sources.IsDefault || sources.Length > MaxSources)
                 throw new SettingException(setting.VariableName, $"must refer to a file that lists at most {MaxSources} host sources");
             foreach (var source in sources)
@@ -54,6 +55,10 @@ public sealed record HostSource
             }
 
             return sources;
+        }
+        catch (TextFileException e)
+        {
+            throw new SettingException(setting.VariableName, $"cannot be read: {e.Describe(path)}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {

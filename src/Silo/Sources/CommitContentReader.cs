@@ -1,4 +1,3 @@
-using System.Text.Unicode;
 using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Installation.Files;
@@ -57,7 +56,8 @@ internal sealed class CommitContentReader(
         foreach (var candidate in scanner.Candidates) await ReadRunbookFileAsync(candidate, cancellationToken);
         var inventoryFiles = new CommitInventoryFileSystem(tree, cancellationToken);
         var inventory = source.Inventory is { } path ? await ReadInventoryAsync(inventoryFiles, path.TrimEnd('/'), cancellationToken) : null;
-        var policy = await ReadOptionalFileAsync(source.Policy, RunbookLoader.MaxBytes, cancellationToken);
+        var policyFile = await ReadOptionalFileAsync(source.Policy, RunbookLoader.MaxBytes, cancellationToken);
+        var policy = policyFile is null ? null : Decode(source.Policy!, policyFile);
         if (_totalRunbookBytes > MaxTotalRunbookBytes)
             _problems.Add(
                 new(source.Path, 1, 1, $"The total size of the runbooks is {_totalRunbookBytes} bytes, which exceeds the limit of {MaxTotalRunbookBytes} bytes."));
@@ -73,7 +73,7 @@ internal sealed class CommitContentReader(
             SkippedFiles = [.. scanner.SkippedPaths.Concat(skippedFiles).Take(MaxSkippedFilesReported)],
             UnreadPaths = [.. scanner.SkippedPaths, .. _otherFiles.Select(f => f.Path)],
             Inventory = inventory,
-            Policy = policy is null ? null : Encoding.UTF8.GetString(policy),
+            Policy = policy,
         };
     }
 
@@ -124,26 +124,28 @@ internal sealed class CommitContentReader(
         var file = new FileInfo(tree.GetFullPath(realPath));
         var bytes = new byte[Math.Min(file.Length, RunbookLoader.MaxBytes + 1)];
         await using (var stream = file.OpenRead()) await stream.ReadExactlyAsync(bytes, cancellationToken);
-        var text = Encoding.UTF8.GetString(bytes);
-        if (!IsRunbook(text, format))
+        var preview = TextFileDecoder.DecodeLossy(bytes);
+        if (!IsRunbook(preview, format))
         {
-            if (DescribeMalformedRunbook(bytes, text, format) is { } message) _problems.Add(new(path, 1, 1, message));
+            var isMisplaced = format == RunbookFormat.Markdown && RunbookLoader.IsRunbook(preview.TrimStart(), format);
+            if (isMisplaced) _problems.Add(new(path, 1, 1, "The front matter must start on the first line."));
             else _otherFiles.Add(candidate);
             return;
         }
 
         _runbookRealPaths.Add(realPath);
-        if (bytes.Length > RunbookLoader.MaxBytes || !Utf8.IsValid(bytes))
+        if (bytes.Length > RunbookLoader.MaxBytes)
         {
             var problem = RunbookLoader.Load(bytes.AsSpan(), format).Problems[0];
             _problems.Add(new(path, problem.Line, problem.Column, problem.Message));
             return;
         }
 
+        if (Decode(path, bytes) is not { } text) return;
         ScanFileForSecrets(path, bytes);
         _totalRunbookBytes += bytes.Length;
         var mediaType = format switch { RunbookFormat.Json => "application/json", RunbookFormat.Markdown => "text/markdown", _ => "application/yaml" };
-        _runbooks.Add(new(path, text.TrimStart('\uFEFF'), mediaType, await PackReferencedFoldersAsync(text, format, path, cancellationToken)));
+        _runbooks.Add(new(path, text, mediaType, await PackReferencedFoldersAsync(text, format, path, cancellationToken)));
     }
 
     // The loader's quick check misses YAML that is indented or in flow style.
@@ -151,18 +153,18 @@ internal sealed class CommitContentReader(
         || (format == RunbookFormat.Yaml && text.Contains("runbook_id", StringComparison.Ordinal) && RunbookLoader.ReadRunbookId(text) is not null)
         || UnnamedRunbookDetector.IsRunbook(text, format);
 
-    /// <summary>Detects a runbook that is unrecognizable only because of its encoding or whitespace. Returns null for other files.</summary>
-    private static string? DescribeMalformedRunbook(byte[] bytes, string text, RunbookFormat format)
+    /// <summary>Records a problem and returns null if the file cannot be decoded.</summary>
+    private string? Decode(string path, byte[] bytes)
     {
-        if (bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..])
+        try
         {
-            var decoded = (bytes[0] == 0xFF ? Encoding.Unicode : Encoding.BigEndianUnicode).GetString(bytes);
-            return IsRunbook(decoded, format) ? "The file is encoded as UTF-16. Save it as UTF-8." : null;
+            return TextFileDecoder.Decode(bytes);
         }
-
-        return format == RunbookFormat.Markdown && RunbookLoader.IsRunbook(text.TrimStart('\uFEFF').TrimStart(), format)
-            ? "The front matter must start on the first line."
-            : null;
+        catch (TextFileException error)
+        {
+            _problems.Add(new(path, error.Line, error.Column, error.Message));
+            return null;
+        }
     }
 
     /// <summary>Packs the folders that the runbook's steps refer to. Returns the SHA-256 hash of each folder's archive.</summary>
@@ -218,8 +220,9 @@ internal sealed class CommitContentReader(
     /// </summary>
     private void ScanFileForSecrets(string path, byte[] bytes)
     {
-        if (_problems.Count >= FileProblem.MaxPerCommit || bytes.Contains((byte)0)) return;
-        foreach (var secret in HardcodedSecretFinding.FindSecrets(Encoding.UTF8.GetString(bytes)).Take(FileProblem.MaxPerCommit))
+        var text = TextFileDecoder.DecodeLossy(bytes);
+        if (_problems.Count >= FileProblem.MaxPerCommit || text.Contains('\0', StringComparison.Ordinal)) return;
+        foreach (var secret in HardcodedSecretFinding.FindSecrets(text).Take(FileProblem.MaxPerCommit))
             _problems.Add(new(path, secret.Line, secret.Column, secret.Message));
     }
 }

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -79,7 +80,7 @@ internal static class LocalFileLoader
 
     private static IEnumerable<SecretValue> ListSecrets(string name, byte[] content, CancellationToken cancellationToken)
     {
-        var text = Encoding.UTF8.GetString(content);
+        var text = TextFileDecoder.DecodeLossy(content);
         var values = SecretValueReader.ReadManifests(text, cancellationToken);
         if (!name.StartsWith(LocalFiles.SecretPrefix, StringComparison.Ordinal))
             return values;

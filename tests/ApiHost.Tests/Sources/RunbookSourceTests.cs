@@ -25,7 +25,9 @@ public sealed partial class RunbookSourceTests(RunbookSourceFixture fixture) : I
         const string Short = "steps: [{command: uptime}]\n";
         var tenant = CreateTenant();
         await tenant.Admin.PutAsync("/api/v1/runbooks/mine", "steps: [{command: df}]", "application/yaml");
-        await _git.CommitAndPushAsync(("runbooks/web/restart.yaml", Short), ("runbooks/all.yml", "steps: [{use: restart}]\n"),
+        var folder = Directory.CreateDirectory(Path.Combine(_git.WorkingCopyPath, "runbooks"));
+        await File.WriteAllTextAsync(Path.Combine(folder.FullName, "all.yml"), "steps: [{use: restart}]\r\n", Encoding.Unicode);
+        await _git.CommitAndPushAsync(("runbooks/web/restart.yaml", "\uFEFF" + Short),
             ("runbooks/page.md", "---\nrunbook:\n---\n```sh\nfree\n```\n"), ("runbooks/pipeline.yml", "steps: [{label: Test, command: make}]\n"));
 
         (await AddAndSyncSourceAsync(tenant))["state"].GetProperty("problem").ToString().ShouldBe("");

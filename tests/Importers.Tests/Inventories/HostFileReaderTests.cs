@@ -20,7 +20,6 @@ public sealed class HostFileReaderTests
             ["byte-order mark"] = [.. Encoding.UTF8.Preamble, .. Encoding.UTF8.GetBytes(Csv)],
             ["UTF-16"] = [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(Csv)],
             ["UTF-16 big endian"] = [.. Encoding.BigEndianUnicode.Preamble, .. Encoding.BigEndianUnicode.GetBytes(Csv)],
-            ["UTF-16 without a mark"] = Encoding.Unicode.GetBytes(Csv),
             ["Windows line ends"] = Encoding.UTF8.GetBytes(Csv.Replace("\n", "\r\n", StringComparison.Ordinal)),
             ["old Mac line ends"] = Encoding.UTF8.GetBytes(Csv.Replace('\n', '\r')),
             ["semicolons"] = Encoding.UTF8.GetBytes(Csv.Replace(',', ';')),
@@ -90,8 +89,12 @@ public sealed class HostFileReaderTests
     {
         var file = HostFileReader.Read([.. "name,site\nweb-1,K"u8, 0xF6, .. "ln\n"u8], null);
 
-        file.Problems.ShouldMentionEach("Line 2 ... UTF-8 ... UTF-16");
+        file.Problems.ShouldMentionEach("Line 2 ... not UTF-8 ... F6");
     }
+
+    [Fact]
+    public void Read_Utf16WithoutByteOrderMark_IsRefused() =>
+        HostFileReader.Read(Encoding.Unicode.GetBytes(Csv), null).Problems.ShouldMentionEach("Line 1 ... not UTF-8");
 
     [Theory]
     [InlineData("""[{"name": "web-1", "address": "192.0.2.1", "port": 2222, "user": "deploy", "labels": {"role": "web"}}]""")]

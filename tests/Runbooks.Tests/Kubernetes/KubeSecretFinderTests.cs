@@ -99,6 +99,16 @@ public sealed class KubeSecretFinderTests
     }
 
     [Fact]
+    public void ValuesFile_InUtf16_HasItsSecretsListed()
+    {
+        var files = new Dictionary<string, byte[]> { ["values.yaml"] = Encoding.Unicode.GetBytes("\uFEFFbilling:\r\n  code: made-up-words\r\n") };
+
+        var secrets = KubeSecretFinder.ListFileSecrets(Upgrade + "-f /tmp/local/values.yaml", Files, files, CancellationToken.None);
+
+        secrets.ShouldHaveSingleItem().Text.ShouldBe("made-up-words");
+    }
+
+    [Fact]
     public void DamagedOrEndlessArchive_IsIgnored()
     {
         var nested = Enumerable.Range(0, 50).Aggregate(Files, (inner, _) => Pack(("inner.tgz", inner)));

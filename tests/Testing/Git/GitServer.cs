@@ -56,7 +56,7 @@ public sealed class GitServer : IAsyncDisposable
     /// <summary>The private key that is authorized to log in.</summary>
     public string SshKey => File.ReadAllText(GetPath("user"));
 
-    private string WorkingCopyPath => GetPath($"copy{_repositoryNumber}");
+    public string WorkingCopyPath => GetPath($"copy{_repositoryNumber}");
 
     /// <summary>Starts the HTTPS server with an empty repository.</summary>
     public static async Task<GitServer> StartAsync()

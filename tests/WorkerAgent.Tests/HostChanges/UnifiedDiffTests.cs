@@ -32,5 +32,12 @@ public sealed class UnifiedDiffTests : IDisposable
             File.ReadAllText(Path.Combine(_folder, name)).ShouldBe(text);
     }
 
+    /// <summary>Each of these edits has several shortest diffs. A waiting approval is bound to the one that it showed (ADR 58).</summary>
+    [Theory]
+    [InlineData("a\nb\n", "b\na\n", "-a\n+a\n")]
+    [InlineData("a\nb\nc\n", "c\nb\na\n", "-a\n-b\n+b\n+a\n")]
+    public void ListChangedLines_AmbiguousEdit_KeepsItsAlignment(string before, string after, string expected) =>
+        string.Concat(UnifiedDiff.ListChangedLines(before, after)).ShouldBe(expected);
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 }

@@ -24,7 +24,7 @@ internal sealed class AnswerReader
             ? await pipe.ReadToEndAsync(
                 () => InputUse.Possible, () => context.Error.WriteLine("waiting for answers on standard input"), context.CancellationToken)
             : null;
-        return piped is { Length: > 0 } ? new(context, new StringReader(Encoding.UTF8.GetString(piped))) : null;
+        return piped is { Length: > 0 } ? new(context, new StringReader(UserTextFileReader.Decode("-", piped))) : null;
     }
 
     /// <summary>Shows a prompt and returns the answer.</summary>
@@ -76,7 +76,7 @@ internal sealed class AnswerReader
             await File.WriteAllTextAsync(file, command + "\n", _context.CancellationToken);
             var exitCode = await LocalEditor.RunAsync(editor, file, _context.CancellationToken);
             return exitCode == 0
-                ? (await File.ReadAllTextAsync(file, _context.CancellationToken)).ReplaceLineEndings("\n").Trim('\n')
+                ? UserTextFileReader.Decode(file, await File.ReadAllBytesAsync(file, _context.CancellationToken)).ReplaceLineEndings("\n").Trim('\n')
                 : throw new CliFailureException($"the editor '{editor}' exited with code {exitCode}, so the command was not changed");
         }
         finally

@@ -6,6 +6,7 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Kubernetes.Helm;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Kubernetes.Typed;
 
@@ -74,7 +75,7 @@ internal sealed class HelmSecretMover(ApiCommandContext call, LocalFileArchive a
     private List<HelmValue> ReadValuesFiles(KubeCall helm, byte[]? input)
     {
         var files = helm.Options.Where(option => option is { Name: "-f" or "--values", Value: not null }).Select(option => FindFile(option.Value!));
-        var texts = files.OfType<string>().Select(File.ReadAllText).Append(Encoding.UTF8.GetString(input ?? []));
+        var texts = files.OfType<string>().Select(File.ReadAllText).Append(TextFileDecoder.DecodeLossy(input));
         return [.. texts.SelectMany(text => HelmValue.ReadAll(text, call.CancellationToken))];
     }
 

@@ -64,7 +64,7 @@ internal sealed class KubeObjectEditor(ApiCommandContext call, CommandSubmitter 
         {
             if (await LocalEditor.RunAsync(editor, file, call.Context.CancellationToken) != 0)
                 throw new FormatException("the editor failed");
-            var edited = await File.ReadAllTextAsync(file, call.Context.CancellationToken);
+            var edited = UserTextFileReader.Decode(file, await File.ReadAllBytesAsync(file, call.Context.CancellationToken));
             var patch = string.IsNullOrWhiteSpace(edited) ? null : ObjectPatchBuilder.FromEdit(original, edited);
             folder.Delete(recursive: true);
             return patch;

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Rules;
 
@@ -122,12 +122,12 @@ public sealed class PolicyDataProvider
         {
             var file = new FileInfo(path);
             fileStamp = (file.LastWriteTimeUtc, file.Length);
-            var text = System.IO.File.ReadAllText(path, new UTF8Encoding(false, throwOnInvalidBytes: true));
+            var text = TextFileDecoder.Decode(System.IO.File.ReadAllBytes(path));
             return PolicyData.LoadStored(text, out problems, path);
         }
-        catch (DecoderFallbackException error)
+        catch (TextFileException error)
         {
-            problems = [Utf8FileValidator.FindInvalidByte(System.IO.File.ReadAllBytes(path)) ?? new RunbookProblem(1, 1, "", error.Message)];
+            problems = [new RunbookProblem(error.Line, error.Column, "", error.Message)];
             return null;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)

@@ -6,6 +6,7 @@ using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.Shells;
 using Cavra.Actors.Runbooks.Uses;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Loading;
 
@@ -172,7 +173,7 @@ public static class RunbookLoader
     {
         RunbookFormat.Json => text.Contains("\"runbook_id\"", StringComparison.Ordinal),
         RunbookFormat.Yaml => RunbookIdKeyRegex.IsMatch(text),
-        _ => MarkdownRunbookParser.IsMarkdownDocument(text.TrimStart('\uFEFF')) && MarkdownRunbookRegex.IsMatch(text),
+        _ => MarkdownRunbookParser.IsMarkdownDocument(text) && MarkdownRunbookRegex.IsMatch(text),
     };
 
     /// <summary>Returns the IDs of the runbooks that a document uses directly. Best effort if the document is invalid.</summary>
@@ -200,19 +201,18 @@ public static class RunbookLoader
     public static IReadOnlyList<RunbookProblem> FindHiddenFailures(string text, RunbookFormat format) =>
         [.. LoopScriptWarnings.Find(ParseTree(text, format, new RunbookProblemCollector()))];
 
-    /// <summary>Loads a runbook from UTF-8 bytes. Invalid UTF-8 is reported in the result instead of throwing.</summary>
-    public static RunbookLoadResult Load(ReadOnlySpan<byte> utf8, RunbookFormat format = RunbookFormat.Yaml)
+    /// <summary>Loads a runbook from a file's bytes. An invalid encoding is reported in the result instead of throwing.</summary>
+    public static RunbookLoadResult Load(ReadOnlySpan<byte> bytes, RunbookFormat format = RunbookFormat.Yaml)
     {
-        if (utf8.Length > MaxBytes)
-            return new RunbookLoadResult(null, [CreateTooLargeProblem(utf8.Length)]);
+        if (bytes.Length > MaxBytes)
+            return new RunbookLoadResult(null, [CreateTooLargeProblem(bytes.Length)]);
         try
         {
-            return Load(new UTF8Encoding(false, throwOnInvalidBytes: true).GetString(utf8), format);
+            return Load(TextFileDecoder.Decode(bytes), format);
         }
-        catch (DecoderFallbackException error)
+        catch (TextFileException error)
         {
-            var mark = new SourceLineMap(utf8).GetPosition(Math.Max(0, error.Index));
-            return new RunbookLoadResult(null, [new RunbookProblem(mark.Line, mark.Column, "", "Not valid UTF-8.")]);
+            return new RunbookLoadResult(null, [new RunbookProblem(error.Line, error.Column, "", error.Message)]);
         }
     }
 
@@ -280,6 +280,7 @@ public static class RunbookLoader
             return null;
         }
 
+        // Stored sources, and text in a request, can still start with a byte order mark.
         var content = text.StartsWith('\uFEFF') ? text[1..] : text;
         return format switch
         {
@@ -291,10 +292,10 @@ public static class RunbookLoader
         };
     }
 
-    private static BoundedRegex RunbookIdKeyRegex => field ??= new("""^\uFEFF?["']?runbook_id["']?[ \t]*:""", RegexOptions.Multiline);
+    private static BoundedRegex RunbookIdKeyRegex => field ??= new("""^["']?runbook_id["']?[ \t]*:""", RegexOptions.Multiline);
 
     // Matches a `runbook:` key in the front matter at the start of a Markdown document.
-    private static BoundedRegex MarkdownRunbookRegex => field ??= new("""\A\uFEFF?---[ \t]*\r?\n(?:(?!---).*\n)*?runbook[ \t]*:""");
+    private static BoundedRegex MarkdownRunbookRegex => field ??= new("""\A---[ \t]*\r?\n(?:(?!---).*\n)*?runbook[ \t]*:""");
 
     private static RunbookProblem CreateTooLargeProblem(int size) =>
         new(1, 1, "", $"The document has {size} bytes; the maximum is {MaxBytes}.");

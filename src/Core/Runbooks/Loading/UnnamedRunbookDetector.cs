@@ -15,8 +15,7 @@ public static class UnnamedRunbookDetector
         if (format == RunbookFormat.Markdown || !text.Contains("steps", StringComparison.Ordinal))
             return false;
         var problems = new RunbookProblemCollector();
-        var content = text.TrimStart('\uFEFF');
-        var document = format == RunbookFormat.Json ? RunbookDialect.ReadJson(content, problems) : RunbookDialect.ReadYaml(content, problems);
+        var document = format == RunbookFormat.Json ? RunbookDialect.ReadJson(text, problems) : RunbookDialect.ReadYaml(text, problems);
         return document is RawMap root && root["steps"] is RawList { Items: [_, ..] steps } && HasOnlyFieldsOf(root, RunbookSchemaDefinition.Runbook)
             && steps.All(step => step is RawMap map && HasOnlyFieldsOf(map, RunbookSchemaDefinition.Step))
             && (root["hosts"] is not null || steps.Cast<RawMap>().Any(s => (s["command"] ?? s["ask"] ?? s["use"] ?? s[StepWave.Field]) is not null));

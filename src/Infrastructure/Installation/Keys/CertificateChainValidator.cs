@@ -24,7 +24,8 @@ public static class CertificateChainValidator
             var buffer = new byte[MaxFileBytes + 1];
             var length = file.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
             if (length > MaxFileBytes) throw new InvalidDataException("is larger than 1 MiB");
-            var authorities = ParsePem(System.Text.Encoding.UTF8.GetString(buffer, 0, length));
+            using var reader = new StreamReader(new MemoryStream(buffer, 0, length));
+            var authorities = ParsePem(reader.ReadToEnd());
             return authorities.Count > 0 ? authorities.ExportCertificatePems() : throw new InvalidDataException("contains no PEM certificate");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)

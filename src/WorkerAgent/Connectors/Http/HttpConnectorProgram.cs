@@ -93,7 +93,7 @@ internal sealed class HttpConnectorProgram(HttpStepRequest call, StepCancellatio
         if (call.HeaderFile is { } file)
             await SaveHeadersAsync(file, response);
         await using var output = Console.OpenStandardOutput();
-        await ResponseBodyWriter.WriteBodyAsync(response.Content, output, Console.Error, cancellation.Token);
+        await ResponseBodyWriter.WriteBodyAsync(response.Content, output, cancellation.Token);
         return call.IsSuccessStatus((int)response.StatusCode)
             ? RemoteClientConnector.ExitSuccess
             : await PrintErrorAsync(

@@ -7,18 +7,10 @@ internal static class ResponseBodyWriter
 {
     private const int BufferChars = 16 * 1024;
 
-    internal static async Task WriteBodyAsync(HttpContent body, Stream output, TextWriter warnings, CancellationToken cancellationToken)
+    internal static async Task WriteBodyAsync(HttpContent body, Stream output, CancellationToken cancellationToken)
     {
-        var charset = body.Headers.ContentType?.CharSet?.Trim('"', '\'');
-        if (charset is null or "" || FindEncoding(charset) is not { } encoding)
-        {
-            if (charset is { Length: > 0 })
-                await warnings.WriteLineAsync($"unknown charset {charset}; the body is shown unconverted");
-            await body.CopyToAsync(output, cancellationToken);
-            return;
-        }
-
-        if (encoding is UTF8Encoding or ASCIIEncoding)
+        var encoding = FindEncoding(body.Headers.ContentType?.CharSet?.Trim('"', '\'') ?? "");
+        if (encoding is null or UTF8Encoding or ASCIIEncoding)
         {
             await body.CopyToAsync(output, cancellationToken);
             return;
@@ -36,11 +28,10 @@ internal static class ResponseBodyWriter
 
     private static Encoding? FindEncoding(string charset)
     {
-        if (charset.Equals("utf8", StringComparison.OrdinalIgnoreCase))
-            return Encoding.UTF8;
         try
         {
-            return CodePagesEncodingProvider.Instance.GetEncoding(charset) ?? Encoding.GetEncoding(charset);
+            Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
+            return Encoding.GetEncoding(charset);
         }
         catch (ArgumentException)
         {
