@@ -1,4 +1,7 @@
+using System.Net;
 using Cavra.Actors.Cli.Terminal;
+using Duende.IdentityModel;
+using Duende.IdentityModel.Client;
 
 namespace Cavra.Actors.Cli.Login;
 
@@ -12,53 +15,48 @@ internal static class DeviceLoginFlow
     private static readonly TimeSpan DefaultPollInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns the identity provider's token response.</summary>
-    internal static async Task<OAuthResponse> RunAsync(
+    internal static async Task<TokenResponse> RunAsync(
         CliContext context, DiscoveredProvider provider, OAuthClient client, CancellationToken cancellationToken)
     {
         var endpoint = provider.DeviceEndpoint ?? throw new CliFailureException(
             $"the identity provider {provider.Client.Issuer} does not support the device flow. Use --browser instead.");
         // RFC 8628 does not define PKCE, but some providers require it. Go by the discovery document, and try the other way if refused.
-        var verifier = provider.AdvertisesPkce ? BrowserLoginFlow.CreateRandomString() : null;
-        var (status, device) = await client.PostAsync(endpoint, CreateStartForm(provider.Scope, verifier), cancellationToken);
-        if (status == 400)
+        var verifier = provider.AdvertisesPkce ? CryptoRandom.CreateUniqueId() : null;
+        var device = await client.StartDeviceFlowAsync(endpoint, verifier, cancellationToken);
+        if (device.HttpStatusCode == HttpStatusCode.BadRequest)
         {
-            verifier = verifier is null ? BrowserLoginFlow.CreateRandomString() : null;
-            var retried = await client.PostAsync(endpoint, CreateStartForm(provider.Scope, verifier), cancellationToken);
-            if (retried.Status == 200) (status, device) = retried;
+            verifier = verifier is null ? CryptoRandom.CreateUniqueId() : null;
+            var retried = await client.StartDeviceFlowAsync(endpoint, verifier, cancellationToken);
+            if (retried.HttpStatusCode == HttpStatusCode.OK) device = retried;
         }
-        if (status != 200 || device.DeviceCode.Length == 0)
-            throw new CliFailureException($"cannot start the device flow: the identity provider returned {OAuthClient.FormatError(status, device)}. "
+        if (device.HttpStatusCode != HttpStatusCode.OK || string.IsNullOrWhiteSpace(device.DeviceCode))
+            throw new CliFailureException($"cannot start the device flow: the identity provider returned {OAuthClient.FormatError(device)}. "
                 + $"Ask an admin to enable the device flow for the client {provider.Client.ClientId}, or use --browser.");
-        await context.Error.WriteLineAsync($"To sign in, open this URL on any device:\n  {TerminalTextEscaper.EscapeLine(device.VerificationUrl)}\n"
+        // Google names the field `verification_url`.
+        string?[] urls = [device.VerificationUriComplete, device.VerificationUri, device.TryGet("verification_url")];
+        var url = Array.Find(urls, candidate => !string.IsNullOrEmpty(candidate));
+        await context.Error.WriteLineAsync($"To sign in, open this URL on any device:\n  {TerminalTextEscaper.EscapeLine(url)}\n"
             + $"Your one-time code is {TerminalTextEscaper.EscapeLine(device.UserCode)}. Waiting for you to sign in...");
         return await PollForTokensAsync(context, client, device, verifier, cancellationToken);
     }
 
-    private static Dictionary<string, string> CreateStartForm(string scope, string? verifier) => verifier is null
-        ? new() { ["scope"] = scope }
-        : new() { ["scope"] = scope, ["code_challenge"] = BrowserLoginFlow.CreateCodeChallenge(verifier), ["code_challenge_method"] = "S256" };
-
-    private static async Task<OAuthResponse> PollForTokensAsync(
-        CliContext context, OAuthClient client, OAuthResponse device, string? verifier, CancellationToken cancellationToken)
+    private static async Task<TokenResponse> PollForTokensAsync(
+        CliContext context, OAuthClient client, DeviceAuthorizationResponse device, string? verifier, CancellationToken cancellationToken)
     {
-        var interval = OAuthClient.ReadSeconds(device.Interval, MaxPollIntervalSeconds) ?? DefaultPollInterval;
-        var deadline = context.Time.GetUtcNow()
-            + (OAuthClient.ReadSeconds(device.ExpiresIn, MaxCodeLifetimeSeconds) ?? TimeSpan.FromSeconds(MaxCodeLifetimeSeconds));
-        var form = new Dictionary<string, string>
-        {
-            ["grant_type"] = "urn:ietf:params:oauth:grant-type:device_code",
-            ["device_code"] = device.DeviceCode,
-        };
-        if (verifier is not null) form["code_verifier"] = verifier;
+        var interval = OAuthClient.LimitSeconds(device.Interval, MaxPollIntervalSeconds) ?? DefaultPollInterval;
+        var lifetime = OAuthClient.LimitSeconds(device.ExpiresIn, MaxCodeLifetimeSeconds) ?? TimeSpan.FromSeconds(MaxCodeLifetimeSeconds);
+        var deadline = context.Time.GetUtcNow() + lifetime;
         while (context.Time.GetUtcNow() < deadline)
         {
             await context.Delay(interval, cancellationToken);
-            var (status, response) = await client.PostAsync(client.Settings.TokenEndpoint, form, cancellationToken);
-            if (status == 200) return response;
-            var error = response.Error;
-            if (error == "expired_token") break;
-            if (error == "slow_down" || status >= 500) interval += DefaultPollInterval;
-            else if (error != "authorization_pending") throw BrowserLoginFlow.CreateProviderError(OAuthClient.FormatError(status, response));
+            var response = await client.RedeemDeviceCodeAsync(device.DeviceCode!, verifier, cancellationToken);
+            if (response.HttpStatusCode == HttpStatusCode.OK) return response;
+            var error = OAuthClient.GetErrorCode(response);
+            if (error == OidcConstants.TokenErrors.ExpiredToken) break;
+            if (error == OidcConstants.TokenErrors.SlowDown || response.HttpStatusCode >= HttpStatusCode.InternalServerError)
+                interval += DefaultPollInterval;
+            else if (error != OidcConstants.TokenErrors.AuthorizationPending)
+                throw BrowserLoginFlow.CreateProviderError(OAuthClient.FormatError(response));
         }
         throw new CliFailureException($"the one-time code expired before you signed in. Run `{context.CommandName} login` again.");
     }

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Wire;
+using Duende.IdentityModel.Client;
 
 namespace Cavra.Actors.Cli.Login;
 
@@ -162,7 +163,7 @@ internal sealed class LoginCommand(CliContext context)
 
     /// <summary>As in the console, falls back to the ID token if the server does not accept the access token.</summary>
     private static async Task<SavedContext> SelectTokenAsync(
-        LoginTarget target, OAuthClient client, OAuthResponse response, CancellationToken cancellationToken)
+        LoginTarget target, OAuthClient client, TokenResponse response, CancellationToken cancellationToken)
     {
         List<string> problems = [];
         var hasExpired = false;
@@ -180,7 +181,9 @@ internal sealed class LoginCommand(CliContext context)
                 hasExpired |= e.Details.ReadCause().Kind == CauseKinds.TokenExpired;
             }
         }
-        var fallback = problems[1] == problems[0] || response.IdToken.Length == 0 ? "" : $"\n  With the ID token instead, {problems[1]}";
+        var fallback = problems[1] == problems[0] || string.IsNullOrEmpty(response.IdentityToken)
+            ? ""
+            : $"\n  With the ID token instead, {problems[1]}";
         var advice = hasExpired
             ? "The token was just issued, so ask an admin to synchronize the clocks of the server and the identity provider."
             : "Ask an admin to check the server's identity provider settings.";
@@ -217,7 +220,7 @@ internal sealed class LoginCommand(CliContext context)
     {
         if (context.CanPrompt)
             throw new CliFailureException($"pipe the token to this command, as in `{context.CommandName} login SERVER --with-token < FILE`.", ExitCodes.Usage);
-        var token = Encoding.UTF8.GetString(await UserTextFileReader.ReadBytesAsync(context, "-", MaxInputBytes, "64 KiB", cancellationToken)).Trim();
+        var token = (await UserTextFileReader.ReadTextAsync(context, "-", MaxInputBytes, "64 KiB", cancellationToken)).Trim();
         if (token.Length > OAuthClient.MaxTokenLength)
             throw new CliFailureException(
                 $"the token has {token.Length} characters, but the limit is {OAuthClient.MaxTokenLength}. Ask an admin to include fewer groups in it.",

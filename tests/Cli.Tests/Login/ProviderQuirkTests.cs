@@ -122,6 +122,20 @@ public sealed class ProviderQuirkTests : IAsyncLifetime
         _cli.Error.ShouldContain(message);
     }
 
+    [Theory]
+    [InlineData("[]", 200)]
+    [InlineData("<html>", 200)]
+    [InlineData("\"down\"", 502)]
+    public async Task Refresh_BodyIsNoObject_KeepsLogin(string body, int status)
+    {
+        await LogInAsync(body, status);
+
+        (await _cli.RunAsync("whoami")).ShouldBe(1);
+
+        _cli.Error.ShouldContain($"HTTP {status}");
+        (await File.ReadAllTextAsync(ContextsPath)).ShouldContain("refresh-1");
+    }
+
     internal static StandInApi AddProvider(StandInApi api, string pkceMethods = "") => api
         .AddResponse("GET /auth/cli", $$"""{"issuer":"{{api.Address}}","client_id":"cli","scope":"openid api","redirect_uri":"http://127.0.0.1/"}""")
         .AddResponse("GET /.well-known/openid-configuration", $$"""
