@@ -3,6 +3,7 @@ using Cavra.Actors.CommandAnalysis.Kubernetes;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Runbooks.Kubernetes.Helm;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Kubernetes;
 
@@ -39,7 +40,7 @@ public static class KubeSecretFinder
 
         // The command may write its own chart.
         var templates = CreateIndex(archive, cancellationToken);
-        inputs.ForEach(input => templates.AddTemplate(input, depth: 0));
+        inputs.ForEach(input => templates.AddTemplate(input, depth: 0, cancellationToken));
         var values = helmCalls.SelectMany(call => new HelmSetOptions(call, "").Values)
             .Concat(inputs.SelectMany(input => HelmValue.ReadAll(input, cancellationToken)));
         return values.FirstOrDefault(value => HelmSecretClassifier.IsSecret(value, templates.FindUse(value)))?.Path;
@@ -57,7 +58,7 @@ public static class KubeSecretFinder
         var named = calls.SelectMany(call => call.Options).Where(option => option.Name is "-f" or "--values").Select(option => option.Value).ToList();
         var readsInput = named.Exists(path => path is null || !contents.ContainsKey(path));
         var values = contents.Where(file => named.Contains(file.Key) || (readsInput && Path.GetExtension(file.Key) is ".yaml" or ".yml" or ".json"))
-            .SelectMany(file => HelmValue.ReadAll(Encoding.UTF8.GetString(file.Value), cancellationToken));
+            .SelectMany(file => HelmValue.ReadAll(TextFileDecoder.DecodeLossy(file.Value), cancellationToken));
         var setFiles = calls.SelectMany(call => new HelmSetOptions(call, text).Files)
             .Select(file => file with { Text = Encoding.UTF8.GetString(contents.GetValueOrDefault(file.Text, [])) });
         var templates = CreateIndex(archive, cancellationToken);

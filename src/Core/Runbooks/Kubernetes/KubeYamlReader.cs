@@ -29,13 +29,13 @@ public static class KubeYamlReader
     internal static List<RawMap> ReadMappings(string text, CancellationToken cancellationToken)
     {
         var mappings = new List<RawMap>();
-        var documents = text.Split("\n---");
+        var documents = YamlDocumentSplitter.Split(text, cancellationToken);
         foreach (var document in documents)
         {
             try
             {
                 // The documents share the limit, so that aliases cannot multiply it.
-                var share = (int)((long)MaxNodes * (document.Length + 1) / (text.Length + documents.Length));
+                var share = (int)((long)MaxNodes * (document.Length + 1) / (text.Length + documents.Count));
                 var options = Options with { MaxNodes = share + 1, Problems = new(), CancellationToken = cancellationToken };
                 if (YamlTreeReader.Parse(document, options) is RawMap map)
                     mappings.Add(map);

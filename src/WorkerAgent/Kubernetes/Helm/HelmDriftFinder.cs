@@ -45,7 +45,7 @@ internal sealed class HelmDriftFinder(KubernetesApiClient client, PlannedKubeClu
         var response = await client.GetAsync($"/api/v1/namespaces/{space}/secrets?labelSelector={selector}", cancellationToken);
         var deployed = response.IsSuccess ? response.ParseObject()?.EnumerateObjects().MaxBy(HelmReleaseReader.ReadNumber) : null;
         var drifts = new List<HelmDrift>();
-        foreach (var document in deployed is null ? [] : HelmReleaseReader.ListManifests(deployed))
+        foreach (var document in deployed is null ? [] : HelmReleaseReader.ListManifests(deployed, cancellationToken))
         {
             try
             {

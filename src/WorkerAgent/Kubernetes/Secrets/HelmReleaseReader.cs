@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
+using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.Kubernetes.Helm;
 using Cavra.Actors.WorkerAgent.Kubernetes.Api;
 
@@ -34,7 +35,8 @@ internal static class HelmReleaseReader
         int.TryParse(secret.FindText("metadata", "labels", "version"), CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     /// <summary>Returns the YAML documents of the release, without its hooks.</summary>
-    internal static string[] ListManifests(JsonObject secret) => ("\n" + ReadRelease(secret).FindText("manifest")).Split("\n---\n");
+    internal static List<string> ListManifests(JsonObject secret, CancellationToken cancellationToken) =>
+        YamlDocumentSplitter.Split(ReadRelease(secret).FindText("manifest") ?? "", cancellationToken);
 
     /// <summary>Names the hooks that a rollback to the release runs.</summary>
     internal static IEnumerable<string> ListRollbackHooks(JsonObject secret) =>

@@ -36,8 +36,10 @@ internal static class SecretValueReader
 
     /// <summary>Returns the values of the Secrets among the documents of a text.</summary>
     /// <exception cref="KubernetesRefusalException">A document is nested too deeply.</exception>
-    internal static IEnumerable<SecretValue> ReadManifests(string text, CancellationToken cancellationToken) => text.Split("\n---")
-        .Where(document => document.Contains("Secret", StringComparison.Ordinal)).SelectMany(document => ReadYaml(document, cancellationToken));
+    internal static IEnumerable<SecretValue> ReadManifests(string text, CancellationToken cancellationToken) =>
+        YamlDocumentSplitter.Split(text, cancellationToken)
+            .Where(document => document.Contains("Secret", StringComparison.Ordinal))
+            .SelectMany(document => ReadYaml(document, cancellationToken));
 
     /// <summary>Returns the values in one YAML document, or nothing if it is not a Secret.</summary>
     private static List<SecretValue> ReadYaml(string document, CancellationToken cancellationToken)

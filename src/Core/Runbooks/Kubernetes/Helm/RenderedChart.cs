@@ -13,7 +13,7 @@ public sealed class RenderedChart
     /// <exception cref="FormatException">A Secret is too large or too deeply nested.</exception>
     public RenderedChart(string manifests, CancellationToken cancellationToken)
     {
-        var documents = manifests.Split("\n---").ToLookup(SecretTemplateIndex.DefinesSecret);
+        var documents = YamlDocumentSplitter.Split(manifests, cancellationToken).ToLookup(SecretTemplateIndex.DefinesSecret);
         var values = documents[true].SelectMany(document => KubeYamlReader.ReadMappings(document, cancellationToken)).SelectMany(ListSecretValues);
         _secrets = string.Join('\n', values.SelectMany(value => new[] { value.Text, Decode(value.Text) }));
         _others = string.Join('\n', documents[false]);

@@ -53,13 +53,14 @@ public sealed class SecretTemplateIndex
     internal static bool DefinesSecret(string document) => document.Contains("Secret", StringComparison.Ordinal) && KindRegex.IsMatch(document);
 
     /// <param name="depth">The number of parent charts.</param>
-    internal void AddTemplate(string text, int depth)
+    internal void AddTemplate(string text, int depth, CancellationToken cancellationToken)
     {
         _references = null;
         var parts = DefineRegex.Split(text);
         for (var index = 1; index + 1 < parts.Length; index += 2)
             _helpers[parts[index]] = parts[index + 1];
-        _secrets.AddRange(text.Split("\n---").Where(DefinesSecret).Select(document => (depth, MetadataRegex.Replace(document, ""))));
+        var secrets = YamlDocumentSplitter.Split(text, cancellationToken).Where(DefinesSecret);
+        _secrets.AddRange(secrets.Select(document => (depth, MetadataRegex.Replace(document, ""))));
     }
 
     private IEnumerable<(int Depth, string Path)> ListReferences(IGrouping<int, string> secrets)
@@ -88,7 +89,7 @@ public sealed class SecretTemplateIndex
                 if (entry.Name.EndsWith(".tgz", StringComparison.Ordinal) && depth < MaxArchiveDepth)
                     AddArchive(ReadContent(entry), IsSubchart(path) ? path : "", depth + 1, cancellationToken);
                 else if (path.Contains("/templates/", StringComparison.Ordinal) && entry.Length <= MaxTemplateBytes)
-                    AddTemplate(Encoding.UTF8.GetString(ReadContent(entry)), path.Split('/').Skip(2).Count(name => name == "charts"));
+                    AddTemplate(Encoding.UTF8.GetString(ReadContent(entry)), CountParentCharts(path), cancellationToken);
             }
         }
         catch (Exception error) when (error is InvalidDataException or IOException or FormatException or NotSupportedException or OverflowException
@@ -116,6 +117,8 @@ public sealed class SecretTemplateIndex
 
     /// <summary>A chart can also be in a folder named <c>charts</c> among the requester's files, but then it has no parent.</summary>
     private static bool IsSubchart(string path) => path.Split('/') is ["", _, .., "charts", _];
+
+    private static int CountParentCharts(string path) => path.Split('/').Skip(2).Count(name => name == "charts");
 
     private static byte[] ReadContent(TarEntry entry)
     {
