@@ -17,7 +17,7 @@ public sealed class UserTextFileReaderTests
 
         (await cli.RunAsync("runbook", "validate", "a.yaml")).ShouldBe(0, cli.Error);
 
-        api.GetSingleRequest("POST", "/api/v1/runbooks/validate").Body.ShouldEndWith(Runbook);
+        api.Requests.Single(request => request.Path.StartsWith("/api/v1/runbooks/validate", StringComparison.Ordinal)).Body.ShouldBe(Runbook);
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class UserTextFileReaderTests
 
         await cli.RunAsync("host", "import", "config", "--dry-run");
 
-        api.GetSingleRequest("POST", "/api/v1/hosts/import").Body.ShouldStartWith("Host web-1");
+        api.Requests.Single(request => request.Method == "POST").Body.ShouldStartWith("Host web-1");
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public static class TextFileDecoder
     }
 }
 
-/// <summary>A file cannot be decoded. The line and column count from 1.</summary>
+/// <summary>A file cannot be decoded. The line and column start at 1.</summary>
 public sealed class TextFileException(int line, int column, string problem) : FormatException($"The file is {problem}. Save it as UTF-8.")
 {
     public int Line => line;

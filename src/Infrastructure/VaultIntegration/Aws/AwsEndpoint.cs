@@ -85,7 +85,7 @@ public sealed class AwsEndpoint : HttpClientFactory, IDisposable
             if (response.StatusCode != HttpStatusCode.TemporaryRedirect)
                 return response;
 
-            // The S3 client would follow this redirect by itself.
+            // The S3 client would follow this redirect.
             response.Dispose();
             throw new AmazonClientException("HTTP 307, a redirect, which Cavra does not follow");
         }
