@@ -19,8 +19,8 @@ internal sealed class SessionChangeLookupRunner(
     public bool IsLookupDue(Session session)
     {
         var decisionContext = stored.CreateDecisionContext("system");
-        return SessionMachine.IsBetweenCommands(session, decisionContext.Now)
-            && (session.TargetsWaitSince is null || SessionMachine.NeedsChangeLookup(session, decisionContext));
+        return StepCheckRules.IsBetweenCommands(session, decisionContext.Now)
+            && (session.TargetsWaitSince is null || StepCheckRules.NeedsChangeLookup(session, decisionContext));
     }
 
     /// <summary>Performs the lookup if needed and lets the session continue. Returns true if the session's state changed.</summary>
@@ -30,7 +30,7 @@ internal sealed class SessionChangeLookupRunner(
         TargetReply? lockReply = null;
         if (session.TargetsWaitSince is not null && (lockReply = await targets.RequestLocksAsync(session)) is not { Taken: true }) return false;
         ChangeLookup? lookup = null;
-        var isNeeded = SessionMachine.NeedsChangeLookup(session, stored.CreateDecisionContext("system"));
+        var isNeeded = StepCheckRules.NeedsChangeLookup(session, stored.CreateDecisionContext("system"));
         if (isNeeded && !await context.TryApplyEffectAsync(async () => lookup = await LookUpAsync(session))) return false;
         SessionInput input = lockReply is null ? new SessionInput.TimePassed(null) : new SessionInput.TargetLocksChecked();
         if (await stored.TryCommitDecisionAsync(await targets.DecideWithLocksAsync(

@@ -159,7 +159,7 @@ internal sealed class SessionDeadlineScheduler(
     /// </summary>
     private DateTimeOffset? GetNextDeadline(Session session)
     {
-        if (SessionMachine.GetNextDeadline(session) is not { } deadline)
+        if (DeadlineRules.GetNextDeadline(session) is not { } deadline)
             return null;
         var dueAt = deadline.At;
         if (session.Placement.Kind == PlacementKind.Offered && GetAckTime(session) is { } acked) dueAt = acked + context.Options.PreflightTimeout;

@@ -85,7 +85,7 @@ public class WaitingStateNotificationTests
             var expected = after switch
             {
                 { State: SessionState.Paused } when after.PausedSeq > before.LastSeq =>
-                    SessionMachine.FindOpenQuestion(after) is null ? NotificationEventTypes.SessionPaused : NotificationEventTypes.QuestionAsked,
+                    QuestionTracker.FindOpenQuestion(after) is null ? NotificationEventTypes.SessionPaused : NotificationEventTypes.QuestionAsked,
                 { Placement.Kind: PlacementKind.Seeking } when after.Placement != before.Placement => NotificationEventTypes.SessionQueued,
                 _ => null,
             };

@@ -84,7 +84,7 @@ public class CleanupTests
         var run = new PlayedRun(Stop, Dump(), Report, Start) { Failures = ["2@web-1"] };
         run.Play();
 
-        SessionMachine.GetAvailableDirectives(run.Scenario.Current)
+        DirectiveRules.GetAvailableDirectives(run.Scenario.Current)
             .ShouldContain(view => view.Directive == DirectiveKind.Resume && view.Effect.Contains("the cleanup removed"));
         run.Direct(DirectiveKind.Resume).ShouldBe("3@web-1 4@web-1 4@web-2");
     }

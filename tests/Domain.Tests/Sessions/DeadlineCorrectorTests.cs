@@ -18,13 +18,13 @@ public sealed class DeadlineCorrectorTests
         if (wait is "declined") scenario.ReportFrame(scenario.CreateAck(accepted: false));
         if (wait is "running" or "retrying") scenario.AssignWorker();
         if (wait is "retrying") scenario.FailStep();
-        var duration = SessionMachine.GetNextDeadline(scenario.Current)!.Value.At - scenario.Now;
+        var duration = DeadlineRules.GetNextDeadline(scenario.Current)!.Value.At - scenario.Now;
         var now = scenario.Now.AddYears(-1);
 
         var corrected = DeadlineCorrector.Correct(scenario.Current, now, Options);
         var untouched = DeadlineCorrector.Correct(scenario.Current, scenario.Now.AddHours(-1), Options);
 
-        SessionMachine.GetNextDeadline(corrected)!.Value.At.ShouldBe(now + duration);
+        DeadlineRules.GetNextDeadline(corrected)!.Value.At.ShouldBe(now + duration);
         SessionScenario.SerializeState(untouched).ShouldBe(SessionScenario.SerializeState(scenario.Current));
     }
 }

@@ -21,7 +21,7 @@ public class LoopTests
         run.Play().ShouldBe("1@web-1:ann 1@web-1:bob 1@web-1:cy");
 
         run.Scenario.Current.Detail.ShouldEndWith("failed at item 3 of 3 (cy) on web-1");
-        SessionMachine.GetAvailableDirectives(run.Scenario.Current)[0].Effect.ShouldBe("run step 1 again, from item 3 of 3 (cy) on web-1");
+        DirectiveRules.GetAvailableDirectives(run.Scenario.Current)[0].Effect.ShouldBe("run step 1 again, from item 3 of 3 (cy) on web-1");
         run.Direct(DirectiveKind.Retry).ShouldBe("1@web-1:cy");
         run.Scenario.Current.Approvals[^1].Request.Rules[0].Reason.ShouldContain("finished up to item 2 of 3 (bob)");
         (run.Scenario.State, run.Requests.Count).ShouldBe((SessionState.Completed, 2));
@@ -157,7 +157,7 @@ public class LoopTests
 
         run.Play().ShouldBe("1@web-1:ann 1@web-1:bob 2@web-1");
 
-        SessionMachine.GetAvailableDirectives(run.Scenario.Current)[0].Effect.ShouldEndWith("it repeats all of its items");
+        DirectiveRules.GetAvailableDirectives(run.Scenario.Current)[0].Effect.ShouldEndWith("it repeats all of its items");
         run.Direct(DirectiveKind.Retry).ShouldBe("1@web-1:ann 1@web-1:bob 1@web-1:cy 2@web-1");
     }
 
@@ -277,7 +277,7 @@ public class LoopTests
             var unknown = session.Steps.SelectMany(step => step.Items.Values.SelectMany(items => items)
                 .Where(item => item.Outcome == StepOutcome.Unknown).Select(item => $"{step.Number}@{item.Host}:{item.Item}"));
             asked.UnionWith(unknown);
-            var directive = SessionMachine.GetAvailableDirectives(session)[0].Directive;
+            var directive = DirectiveRules.GetAvailableDirectives(session)[0].Directive;
             scenario.ExecuteCommand(new GiveDirective(directive, "go on") { Actor = SessionTestData.Operator });
         }
         else if (session.OpenApproval is not null)

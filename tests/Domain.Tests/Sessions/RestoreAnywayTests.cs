@@ -15,7 +15,7 @@ public class RestoreAnywayTests
     public void RestoreAnyway_ShownConflict_ReachesOnlyThatStepsRollback()
     {
         var scenario = PauseAtConflict();
-        var offered = SessionMachine.GetAvailableDirectives(scenario.Current)[0];
+        var offered = DirectiveRules.GetAvailableDirectives(scenario.Current)[0];
         (offered.Directive, offered.ConflictId, offered.ConflictStep).ShouldBe((DirectiveKind.Rollback, Conflict, 2));
 
         scenario.ExecuteCommand(CreateRequest(null, Conflict)).ShouldBeOfType<SessionDecision.Accepted>();

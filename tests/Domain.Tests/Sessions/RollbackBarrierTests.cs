@@ -50,7 +50,7 @@ public class RollbackBarrierTests
     {
         var run = FailLastStep("copy delete edit check");
         run.Scenario.Current.Detail!.ShouldMention("rolled back step 3 ... step 2 ... cannot be undone ... roll back step 1 ... /srv/backup");
-        var directive = SessionMachine.GetAvailableDirectives(run.Scenario.Current).Single(view => view.Directive == DirectiveKind.Rollback);
+        var directive = DirectiveRules.GetAvailableDirectives(run.Scenario.Current).Single(view => view.Directive == DirectiveKind.Rollback);
         directive.IrreversibleStep.ShouldBe(2);
         directive.Effect.ShouldMention("step 2 ... cannot be undone ... /srv/backup");
 

@@ -66,7 +66,7 @@ public sealed class RunWindowTests
         if (cause != "unapproved") Approve(run);
         if (cause == "paused") scenario.ExecuteCommand(new PauseSession("wait") { Actor = Operator });
         if (cause == "slow check") Open(run);
-        SessionMachine.GetNextDeadline(scenario.Current).ShouldNotBeNull().At.ShouldBeLessThanOrEqualTo(Window.StartBy);
+        DeadlineRules.GetNextDeadline(scenario.Current).ShouldNotBeNull().At.ShouldBeLessThanOrEqualTo(Window.StartBy);
 
         scenario.Now = cause == "suspended machine" ? Window.StartAt : Window.StartBy;
         scenario.WallClockTime = Window.StartBy;

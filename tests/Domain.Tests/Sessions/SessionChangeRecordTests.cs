@@ -40,8 +40,8 @@ public class SessionChangeRecordTests
         var scenario = CreateScenarioWithRequirement(OutsideWindowCondition, "deny: Needs a change");
 
         scenario.Current.Run.ShouldBeNull();
-        SessionMachine.IsBetweenCommands(scenario.Current, scenario.Now).ShouldBeTrue();
-        SessionMachine.NeedsChangeLookup(scenario.Current, CreateContext(scenario)).ShouldBeTrue();
+        StepCheckRules.IsBetweenCommands(scenario.Current, scenario.Now).ShouldBeTrue();
+        StepCheckRules.NeedsChangeLookup(scenario.Current, CreateContext(scenario)).ShouldBeTrue();
         ApplyLookupResult(scenario, new(new(true, true, T0.AddHours(-1), T0.AddHours(1)), null)).Session.Run.ShouldNotBeNull();
     }
 

@@ -27,7 +27,7 @@ internal static class SessionInvariants
     private static void AssertOfferedDirectivesMatch(SessionScenario scenario, string context)
     {
         if (scenario.State != SessionState.Paused) return;
-        var offered = SessionMachine.GetAvailableDirectives(scenario.Current);
+        var offered = DirectiveRules.GetAvailableDirectives(scenario.Current);
         foreach (var kind in Enum.GetValues<DirectiveKind>())
         {
             var accepted = scenario.EvaluateCommand(new GiveDirective(kind, "x") { Actor = SessionTestData.Operator }) as SessionDecision.Accepted;
@@ -116,7 +116,7 @@ internal static class SessionInvariants
     {
         session.Approvals.Count(a => a.State.IsOpen()).ShouldBeLessThanOrEqualTo(1, context);
         (session.OpenApproval is not null).ShouldBe(session.State == SessionState.WaitingForApproval, context);
-        var awaitsManualRollback = SessionMachine.FindOpenQuestion(session) is { IsRollback: true };
+        var awaitsManualRollback = QuestionTracker.FindOpenQuestion(session) is { IsRollback: true };
         (session.Rollback is not null).ShouldBe(session.State == SessionState.Rollback || awaitsManualRollback, context);
         if (session.Run is not null) (session.State is SessionState.Executing or SessionState.Rollback).ShouldBeTrue(context);
         if (session.State == SessionState.Queued) session.Placement.Kind.ShouldBe(PlacementKind.Seeking, context);
@@ -133,7 +133,7 @@ internal static class SessionInvariants
                 or SessionState.AssigningWorker
                 or SessionState.WaitingForApproval
         )
-            SessionMachine.GetNextDeadline(session).ShouldNotBeNull($"{context}: {session.State} with nothing to wake it");
+            DeadlineRules.GetNextDeadline(session).ShouldNotBeNull($"{context}: {session.State} with nothing to wake it");
         _ = SessionViewBuilder.BuildSessionView(session);
     }
 }

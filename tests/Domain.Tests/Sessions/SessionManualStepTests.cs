@@ -113,7 +113,7 @@ public class SessionManualStepTests
         var scenario = RunToManualStep(s => s with { Ask = s.Ask! with { TimeoutSeconds = 1800 } });
 
         scenario.AdvanceTime(TimeSpan.FromMinutes(29)).ShouldBeOfType<SessionDecision.NoOp>();
-        SessionMachine.GetNextDeadline(scenario.Current)!.Value.At.ShouldBe(
+        DeadlineRules.GetNextDeadline(scenario.Current)!.Value.At.ShouldBe(
             scenario.GetLastEvent<SessionPaused>().OccurredAt + TimeSpan.FromMinutes(30));
         scenario.AdvanceTime(TimeSpan.FromMinutes(1)).ShouldBeOfType<SessionDecision.Accepted>();
 

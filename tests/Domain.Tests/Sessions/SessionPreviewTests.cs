@@ -40,7 +40,7 @@ public class SessionPreviewTests
         var scenario = new SessionScenario(Plan(PreviewStep with { OnFailure = OnFailure.Pause }, CreatePreviewedStep(2))).AssignWorker();
         scenario.ReportFrame(scenario.CreateResult(StepOutcome.Failed, 1));
 
-        var resume = SessionMachine.GetAvailableDirectives(scenario.Current).Single(view => view.Directive == DirectiveKind.Resume);
+        var resume = DirectiveRules.GetAvailableDirectives(scenario.Current).Single(view => view.Directive == DirectiveKind.Resume);
         scenario.ExecuteCommand(new GiveDirective(DirectiveKind.Resume, "skip") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
         scenario.Current.Steps[1].State.ShouldBe(StepState.Failed);

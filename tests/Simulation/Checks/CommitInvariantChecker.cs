@@ -203,11 +203,11 @@ internal sealed class CommitInvariantChecker(SimulationContext run)
     {
         Require(session.Approvals.Count(a => a.State.IsOpen()) <= 1, "more than one open gate");
         Require((session.OpenApproval is not null) == (session.State == SessionState.WaitingForApproval), "open gate and state differ");
-        var isManualRollback = SessionMachine.FindOpenQuestion(session) is { IsRollback: true };
+        var isManualRollback = QuestionTracker.FindOpenQuestion(session) is { IsRollback: true };
         Require((session.Rollback is not null) == (session.State == SessionState.Rollback || isManualRollback), "rollback and state differ");
         Require(session.Run is null || session.State is SessionState.Executing or SessionState.Rollback, "a run in a state without runs");
         Require(!session.Ended || session.Placement.Kind == PlacementKind.None, "ended and still placed");
-        Require(session.Ended || session.State == SessionState.Paused || SessionMachine.GetNextDeadline(session) is not null, "nothing to wake it");
+        Require(session.Ended || session.State == SessionState.Paused || DeadlineRules.GetNextDeadline(session) is not null, "nothing to wake it");
 
         void Require(bool condition, string description)
         {

@@ -113,7 +113,7 @@ internal static class EventSituationClassifier
             SessionAssignmentFailed { Reason: AssignmentFailure.NoAck } => CoverageSituation.NoAck,
             SessionAssignmentFailed { Reason: AssignmentFailure.Refused } => CoverageSituation.AssignmentRefused,
             SessionAssignmentFailed { Reason: AssignmentFailure.AssignmentError } => CoverageSituation.PreflightFailed,
-            SessionPaused { Reason: null } when SessionMachine.FindOpenQuestion(session.State!) is null => CoverageSituation.PausedByOperator,
+            SessionPaused { Reason: null } when QuestionTracker.FindOpenQuestion(session.State!) is null => CoverageSituation.PausedByOperator,
             SessionResumed => CoverageSituation.Resumed,
             WorkerLost { Step: not null } => CoverageSituation.WorkerLostInStep,
             WorkerLost => CoverageSituation.WorkerLostBetween,

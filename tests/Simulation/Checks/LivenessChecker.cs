@@ -79,9 +79,9 @@ internal sealed class LivenessChecker(SimulationContext run, SimulatedStore stor
             return;
         // Acknowledgements are not stored, so a reloaded session repeats its offer, and the preflight timeout starts again.
         var reofferedAt = state.Placement.Kind == PlacementKind.Offered ? session.LastForcedReloadAt : default;
-        if (SessionMachine.GetNextDeadline(state) is { } due && GetLaterTime(due.QueueDeadline ?? due.At, reofferedAt) + OverdueTimeout < now)
+        if (DeadlineRules.GetNextDeadline(state) is { } due && GetLaterTime(due.QueueDeadline ?? due.At, reofferedAt) + OverdueTimeout < now)
             ReportViolation("overdue", $"session {session.Id} {state.State} has slept past its deadline");
-        if (SessionMachine.FindOpenQuestion(state)?.Question.TimeoutSeconds is { } seconds
+        if (QuestionTracker.FindOpenQuestion(state)?.Question.TimeoutSeconds is { } seconds
             && session.DecodedEvents[^1].OccurredAt.AddSeconds(seconds) + OverdueTimeout < now)
             ReportViolation("overdue", $"session {session.Id} still asks what nobody answered in {seconds} s");
 

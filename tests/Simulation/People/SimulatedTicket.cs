@@ -111,7 +111,7 @@ internal sealed partial class SimulatedTicket(SimulationContext run, SimulatedCa
             case SessionState.WaitingForApproval:
                 await ReviewApprovalAsync(state, session.Static.RequestedBy);
                 break;
-            case SessionState.Paused when SessionMachine.FindOpenQuestion(state) is { } open && !run.ShouldInjectFault(0.1, "DirectsInstead"):
+            case SessionState.Paused when QuestionTracker.FindOpenQuestion(state) is { } open && !run.ShouldInjectFault(0.1, "DirectsInstead"):
                 await AnswerQuestionAsync(state, open);
                 break;
             case SessionState.Paused:

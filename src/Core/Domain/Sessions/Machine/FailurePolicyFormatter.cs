@@ -78,7 +78,7 @@ internal static class FailurePolicyFormatter
     {
         if (steps.Find(step => PreviewFold.PausesAtMismatch(session, step)) is { } previewed)
             yield return $"If a change no longer matches its preview, the run {GetVerb(previewed)} without a rollback.";
-        if (steps.Find(step => SqlStepRules.CanFailPartway(step) && SessionMachine.CouldReverseOrRepeat(step)) is { } partial)
+        if (steps.Find(step => SqlStepRules.CanFailPartway(step) && FailureHandler.CouldReverseOrRepeat(step)) is { } partial)
             yield return $"If the SQL fails after a change that the server cannot roll back, the run {GetVerb(partial)} without a rollback.";
 
         static string GetVerb(PlannedStep step) => step.IsUnattended ? "stops" : "pauses";

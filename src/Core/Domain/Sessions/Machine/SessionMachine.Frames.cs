@@ -6,15 +6,46 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
+/// <summary>Handles the reports of workers.</summary>
 internal static partial class SessionMachine
 {
+    private static SessionDecision HandleAssignmentAck(SessionTurn turn, AssignmentAckFrame ack)
+    {
+        if (ack.Accepted) return turn.ToAcceptedDecision();
+
+        // The worker's journal has a past that the database lacks, even if no server noticed the loss.
+        if (ack.Reason == ApiError.StaleAssignment && LostCommitRules.CanRepeatChange(turn))
+            return ReconcileLostCommits(turn.Session, restoreId: null, turn.DecisionContext);
+        return turn.Placement.FailAssignment(AssignmentFailure.Refused, ack.Reason ?? "the worker declined the assignment", null);
+    }
+
+    private static SessionDecision HandlePreflightResult(SessionTurn turn, PreflightFrame preflight)
+    {
+        if (!preflight.Ok)
+        {
+            var failed = preflight.Checks.FirstOrDefault(c => !c.Ok);
+            return turn.Placement.FailAssignment(
+                AssignmentFailure.AssignmentError,
+                failed is null ? "pre-flight checks failed" : $"pre-flight check {failed.Name}: {failed.Detail}",
+                preflight
+            );
+        }
+
+        if (WindowRules.IsMissed(turn.Session, turn.DecisionContext)) return Accept(turn, turn.Window.FailAsMissed());
+        if (turn.Session.Placement.IsOutdated) return turn.Placement.LeaveOutdatedWorker();
+        turn.MarkWorkerReady();
+        if (turn.Session.State == SessionState.Rollback) turn.Rollbacks.ResumeOnWorker();
+        else Continue(turn, Continuation.AdvanceWithoutDelay);
+        return turn.ToAcceptedDecision();
+    }
+
     private static SessionDecision HandleResultFrame(SessionTurn turn, StepResultFrame frame)
     {
         var execution = turn.Session.Run!;
         if (frame.LastStreamSeq > execution.LastStreamSeq)
             return SessionTurn.CreateRefusal(ApiError.OutOfOrder, $"output chunk {execution.LastStreamSeq + 1} is missing", execution.LastStreamSeq);
         if (execution.IsInspection)
-            return HandleInspectionResult(turn, frame);
+            return Accept(turn, HandleInspectionFrame(turn, frame), frame.LastStreamSeq);
         if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame.Hosts) is { } unknownHost)
             return SessionTurn.CreateRefusal(
                 ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {unknownHost}", execution.LastStreamSeq);
@@ -33,88 +64,49 @@ internal static partial class SessionMachine
         var verdict = StepExecutionVerdict.FromResultFrame(frame, step, execution.Key.IsRollback, turn.Session.Steps[frame.StepNumber - 1]);
         var evidence = frame.ProcessesStopped ? WorkerLossEvidence.ProcessesStopped : WorkerLossEvidence.Gone;
         if (verdict is { Outcome: StepOutcome.Unknown, Reason: StepReason.WorkerLost })
-            HandleLostStepExecution(turn, "restarted", StepReason.WorkerLost, SessionReason.WorkerLost, evidence);
+            Continue(turn, turn.Losses.HandleLostExecution("restarted", StepReason.WorkerLost, SessionReason.WorkerLost, evidence));
         else if (execution.Key.IsRollback)
-            HandleRollbackResult(turn, frame, verdict);
+            Continue(turn, turn.Rollbacks.HandleResult(frame, verdict));
         else
-            HandleStepResult(turn, frame, verdict, execution.Stop);
+            Continue(turn, HandleStepResult(turn, frame, verdict, execution.Stop));
         return turn.ToAcceptedDecision(turn.Session.Run?.LastStreamSeq ?? frame.LastStreamSeq);
     }
 
-    private static void HandleStepResult(SessionTurn turn, StepResultFrame frame, StepExecutionVerdict verdict, StopRequest? stop)
+    private static Continuation HandleInspectionFrame(SessionTurn turn, StepResultFrame frame)
+    {
+        // A worker that has restarted sends its hosts with the result, and has lost the report.
+        var hasRestarted = frame.Reason == StepReason.WorkerLost || !frame.Hosts.IsDefaultOrEmpty;
+        return hasRestarted
+            ? turn.Losses.HandleLostExecution("restarted", StepReason.WorkerLost, SessionReason.WorkerLost, WorkerLossEvidence.Gone)
+            : turn.Inspections.HandleResult(frame);
+    }
+
+    private static Continuation HandleStepResult(SessionTurn turn, StepResultFrame frame, StepExecutionVerdict verdict, StopRequest? stop)
     {
         var number = frame.StepNumber;
         var step = turn.Session.Plan.Steps[number - 1];
         var execution = turn.Session.Run!;
-        if (TryFinishItems(turn, ref frame, verdict, stop) || EndStepOrMove(turn, frame, ref verdict, stop) || TryFinishCancellation(turn, execution))
-            return;
+        if (turn.Loops.FinishItems(ref frame, verdict, stop) is { } afterItems) return afterItems;
+        if (turn.Moves.EndStepOrMove(frame, ref verdict, stop) is { } afterMove) return afterMove;
+        if (turn.Stops.TryFinishCancellation(execution)) return Continuation.Wait;
         // A step interrupted for a pause is not handled as unknown: the operator was told that it will run again, and the pause message
         // says where it may still be running.
         if (verdict.Outcome == StepOutcome.Unknown && !(stop is { Pauses: true } && verdict.Reason == StepReason.Cancelled))
-            HandleUnknownOutcome(turn, number, isStopRequested: stop is not null);
-        else if (frame.IsPartial && verdict.Outcome == StepOutcome.Failed && (stop is not null || CouldReverseOrRepeat(step)))
-            PauseAtPartialChange(turn, number);
-        else if (stop is { Pauses: false })
-            StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);
-        else if (verdict.Reason is null)
-            AdvanceSession(turn);
-        else if (turn.Session.PauseRequested is not null && verdict.Reason == StepReason.Cancelled)
-            PauseDuringStep(turn, number);
-        else if (turn.Session.PauseRequested is { } pauseReason && WasRolloutHeldByPause(turn.Session, number))
-            turn.EmitEvent(new SessionPaused
-            {
-                To = SessionState.Paused,
-                Reason = SessionReason.StepFailed,
-                Detail = $"{pauseReason}; {turn.Session.Labels.Mention(number)} {frame.Detail}",
-            });
-        else if (!TryAskWithoutUndo(turn, number) && !TryRepeatPreview(turn, number) && !TryPauseAtPreviewMismatch(turn, number))
-            HandleStepFailure(turn, number, verdict.Reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed);
-    }
+        {
+            turn.Losses.HandleUnknownOutcome(number, isStopRequested: stop is not null);
+            return Continuation.Wait;
+        }
 
-    private static void EmitStepEnded(SessionTurn turn, StepResultFrame frame, StepExecutionVerdict verdict)
-    {
-        var number = frame.StepNumber;
-        var credentialIds = CredentialTracker.GetUsedCredentialIds(turn.Session, number, frame.CredentialIds);
-        var shellChanges = ShellStateFold.FilterReportedChanges(turn.Session.Plan.Steps[number - 1], frame.ShellChanges);
-        turn.EmitEvent(
-            verdict.Reason is { } reason
-                ? new StepFailed
-                {
-                    KeptFiles = frame.KeptFiles.IsDefaultOrEmpty ? default : frame.KeptFiles,
-                    Step = number,
-                    ExitCode = frame.ExitCode,
-                    ExecutionMs = frame.ExecutionMs,
-                    Attempt = frame.Attempt,
-                    Outcome = verdict.Outcome,
-                    CredentialIds = credentialIds,
-                    Truncated = frame.Truncated,
-                    Redactions = frame.Redactions,
-                    Detail = frame.Detail,
-                    Reason = reason,
-                    IsUnchanged = verdict.IsUnchanged,
-                    ShellChanges = shellChanges,
-                    Unsaved = frame.Unsaved,
-                    Findings = frame.Findings,
-                }
-                : new StepCompleted
-                {
-                    Outputs = frame.Outputs.IsDefaultOrEmpty ? default : frame.Outputs,
-                    IsPreviewComplete = frame.IsPreviewComplete,
-                    Unsaved = frame.Unsaved,
-                    Findings = frame.Findings,
-                    ShellChanges = shellChanges,
-                    KeptFiles = frame.KeptFiles.IsDefaultOrEmpty ? default : frame.KeptFiles,
-                    Step = number,
-                    ExitCode = frame.ExitCode,
-                    ExecutionMs = frame.ExecutionMs,
-                    Attempt = frame.Attempt,
-                    Outcome = verdict.Outcome,
-                    CredentialIds = credentialIds,
-                    Truncated = frame.Truncated,
-                    Redactions = frame.Redactions,
-                    Detail = frame.Detail,
-                }
-        );
+        if (frame.IsPartial && verdict.Outcome == StepOutcome.Failed && (stop is not null || FailureHandler.CouldReverseOrRepeat(step)))
+            return turn.Failures.PauseAtPartialChange(number);
+        if (stop is { Pauses: false })
+            return turn.Rollbacks.StartRequested(stop.RollbackStep, workerLost: false);
+        if (verdict.Reason is not { } reason)
+            return Continuation.Advance;
+        if (turn.Stops.TryPauseAfterFailure(number, reason, frame.Detail))
+            return Continuation.Wait;
+        var cause = reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed;
+        return turn.Drift.HandleMismatch(number) ?? turn.Failures.HandleStepFailure(number, cause);
     }
 
     /// <summary>
@@ -138,7 +130,8 @@ internal static partial class SessionMachine
             return SessionTurn.CreateNoOp("duplicate", report.Frame is StepOutputFrame output ? output.StreamSeq : 0);
         if (step is not null && isKnownWorker && !session.Ended && step.Unsettled == key && report.Frame is StepResultFrame result)
         {
-            var hasStopped = result is { Status: StepOutcome.Unknown, ProcessesStopped: true } && IsAwaitingStopConfirmation(session, key);
+            var hasStopped = result is { Status: StepOutcome.Unknown, ProcessesStopped: true }
+                && WorkerLossHandler.IsAwaitingStopConfirmation(session, key);
             if (hasStopped || result.Status != StepOutcome.Unknown) return RecordLateResult(turn, report.Worker, key, result, hasStopped);
         }
 
@@ -166,8 +159,37 @@ internal static partial class SessionMachine
             ProcessesStopped = hasStopped,
         });
         if (hasStopped && turn.Now <= session.RollbackIfStoppedBy)
-            StartUnaskedRollback(
-                turn, key.Step, RollbackStepSelector.SelectStepsAfterFailure(turn.Session, key.Step), AfterRollback.Pause, session.Reason);
+        {
+            var withheld = RollbackStepSelector.SelectStepsAfterFailure(turn.Session, key.Step);
+            Continue(turn, turn.Rollbacks.StartUnrequested(key.Step, withheld, AfterRollback.Pause, session.Reason));
+        }
+
         return new(turn.Session, turn.Events);
+    }
+
+    private static SessionDecision HandleWorkerDisconnected(SessionTurn turn, SessionInput.WorkerDisconnected disconnect)
+    {
+        var session = turn.Session;
+        if (session.Placement.Kind == PlacementKind.Offered)
+            return turn.Placement.FailAssignment(AssignmentFailure.WorkerLost, "the worker was lost before it was ready", null);
+        if (session.Run is not null)
+        {
+            var evidence = disconnect.IsSilent ? WorkerLossEvidence.Silent : WorkerLossEvidence.Gone;
+            return Accept(turn, turn.Losses.HandleLostExecution("lost", StepReason.WorkerLost, SessionReason.WorkerLost, evidence));
+        }
+
+        if (session.Placement.Lost) return SessionTurn.CreateNoOp("duplicate");
+        turn.Losses.RecordIdleLoss(disconnect);
+        return turn.ToAcceptedDecision();
+    }
+
+    /// <summary>Describes what would happen if the worker of the running command were declared lost. Nothing is stored.</summary>
+    public static string DescribeWorkerLossEffect(Session session, DecisionContext context, WorkerLossEvidence evidence)
+    {
+        var turn = new SessionTurn(session, context);
+        Continue(turn, turn.Losses.HandleLostExecution("lost", StepReason.WorkerLost, SessionReason.WorkerLost, evidence));
+        return turn.Session.Rollback is { Remaining: { IsEmpty: false } steps }
+            ? $"{session.Labels.Mention(steps)} will be rolled back"
+            : "the run will pause";
     }
 }

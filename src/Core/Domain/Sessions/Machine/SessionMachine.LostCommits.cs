@@ -18,7 +18,7 @@ internal static partial class SessionMachine
         var turn = new SessionTurn(session, context);
         var reason = restoreId is null ? "the worker has already finished this assignment" : "the database went back to an earlier state";
         var mustPause = LostCommitRules.CanRepeatChange(turn);
-        if (mustPause) AbandonInspection(turn);
+        if (mustPause) turn.Inspections.Abandon();
         turn.EmitEvent(
             new SessionDirective { Directive = SessionDirective.Reconcile, Reason = reason, RestoreId = restoreId, AfterStep = mustPause });
         if (turn.Session.Run is not null || !mustPause) return turn.ToAcceptedDecision();
@@ -83,7 +83,8 @@ internal static partial class SessionMachine
 
     private static SessionDecision.LateResultRecorded? RecordResultOfLostCommand(SessionTurn turn, FrameReceived report, StepResultFrame result)
     {
-        if (GetCurrentStep(turn.Session) is not { } step || step.Number != result.StepNumber || step.Attempt != result.Attempt) return null;
+        if (DirectiveRules.GetCurrentStep(turn.Session) is not { } step || step.Number != result.StepNumber || step.Attempt != result.Attempt)
+            return null;
         var key = new RunKey(result.AssignmentId, step.Number, step.Attempt, IsRollback: false);
         if (step.Settled.Contains(key)) return null;
         if (step.IsAhead) MarkStepUnknown(turn, step.Number);

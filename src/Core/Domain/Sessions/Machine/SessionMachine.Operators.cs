@@ -1,10 +1,12 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Loops;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
+/// <summary>Handles the commands of operators.</summary>
 internal static partial class SessionMachine
 {
     /// <summary>
@@ -19,51 +21,31 @@ internal static partial class SessionMachine
             return CancelFollow(turn, cancel);
         if (cancel.OnlyBeforeChanges && RunControlRules.HasStartedChange(turn.Session))
             return SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, "the run has already started a change");
-        if (TryCancelAfterCleanup(turn, cancel) || TryCancelAfterGrace(turn, cancel))
+        if (turn.Cleanups.CancelRun(cancel) is { } continuation)
+            return Accept(turn, continuation);
+        if (turn.Stops.TryCancelAfterGrace(cancel))
             return turn.ToAcceptedDecision();
         turn.Approvals.VoidOpen();
-        AbandonInspection(turn);
-        if (turn.Session.Run is { } execution)
-        {
-            if (execution.Key.IsRollback)
-                turn.EmitEvent(
-                    new RollbackCompleted
-                    {
-                        Step = execution.Key.Step,
-                        Attempt = execution.Key.Attempt,
-                        Outcome = StepOutcome.Unknown,
-                        Reason = StepReason.Cancelled,
-                    }
-                );
-            else
-                turn.EmitEvent(
-                    new StepFailed
-                    {
-                        Step = execution.Key.Step,
-                        Attempt = execution.Key.Attempt,
-                        Outcome = StepOutcome.Unknown,
-                        Reason = StepReason.Cancelled,
-                    }
-                );
-        }
-
-        turn.EmitEvent(new SessionCancelled
-        {
-            To = SessionState.Cancelled,
-            Reason = cancel.Backout ? SessionReason.Backout : SessionReason.CancelledByOperator,
-            Detail = CleanupRules.ListDue(turn.Session).IsEmpty ? cancel.Reason : $"{cancel.Reason}; the cleanup did not run",
-        });
+        turn.Inspections.Abandon();
+        turn.Stops.CancelAtOnce(cancel);
         return turn.ToAcceptedDecision();
     }
 
-    /// <summary>Ends the run of a removed requester that no withdrawal has reached, as after a crash. Returns true if it did.</summary>
-    private static bool TryWithdraw(SessionTurn turn, int next)
+    /// <summary>Ends a run that only follows a log, which is its normal end. The worker kills the command when it is released.</summary>
+    private static SessionDecision CancelFollow(SessionTurn turn, CancelSession cancel)
     {
-        if (next > turn.Session.Steps.Length || WithdrawalRules.FindReason(turn.Session, turn.DecisionContext) is not { } reason)
-            return false;
-        turn.Approvals.VoidOpen();
-        StopAfterCleanup(turn, SessionState.Cancelled, SessionReason.CancelledByOperator, reason);
-        return true;
+        var run = turn.Session.Run!;
+        turn.Output.EnsureStepStarted();
+        var running = turn.Session.Steps[run.Key.Step - 1].Hosts.Values.Where(host => host.State == StepState.Running).ToList();
+        if (running.Count > 0)
+            turn.Output.EmitHostProgress(run.Key, run.LastStreamSeq + 1, [.. running.Select(FollowRules.ToEndedFollow)]);
+        turn.EmitEvent(new StepCompleted { Step = run.Key.Step, Attempt = run.Key.Attempt, Outcome = StepOutcome.Succeeded, Detail = cancel.Reason });
+        for (var number = run.Key.Step + 1; number <= turn.Session.Steps.Length; number++)
+            turn.EmitEvent(new StepSkipped { Step = number, Detail = cancel.Reason });
+        if (ReadBatchRules.FindDeferredFailure(turn.Session, turn.Session.Steps.Length + 1) is { } failed)
+            return Accept(turn, turn.Failures.ApplyPolicy(failed, SessionReason.StepFailed));
+        turn.EmitEvent(new SessionCompleted { To = SessionState.Completed, Detail = DescribeBypassedSteps(turn.Session) });
+        return turn.ToAcceptedDecision();
     }
 
     private static SessionDecision HandleDirective(SessionTurn turn, GiveDirective command)
@@ -74,46 +56,39 @@ internal static partial class SessionMachine
             case DirectiveKind.Cancel:
                 turn.EmitEvent(new SessionDirective { Directive = "cancel", Reason = command.Reason });
                 return HandleCancel(turn, new(command.Reason) { Actor = command.Actor });
-            case not DirectiveKind.Resume when FindOpenQuestion(session) is { IsRollback: true } rollbackQuestion:
-                return RefuseWhileQuestionOpen(rollbackQuestion);
+            case not DirectiveKind.Resume when QuestionTracker.FindOpenQuestion(session) is { IsRollback: true } rollbackQuestion:
+                return QuestionTracker.RefuseWhileOpen(rollbackQuestion);
             case DirectiveKind.Rollback:
                 var rollbackSteps = RollbackStepSelector.SelectAllSteps(session);
                 if (rollbackSteps.IsEmpty) return RefuseWithoutRollback(session);
                 turn.EmitEvent(new SessionDirective { Directive = "rollback", Reason = command.Reason });
-                StartRollback(turn, rollbackSteps, AfterRollback.Fail, session.Reason, passesBarrier: IsPausedAtBarrier(session));
-                return turn.ToAcceptedDecision();
+                var passesBarrier = RollbackTracker.IsPausedAtBarrier(session);
+                return Accept(turn, turn.Rollbacks.Start(rollbackSteps, AfterRollback.Fail, session.Reason, passesBarrier: passesBarrier));
             case DirectiveKind.Retry:
                 return HandleRetry(turn, command);
-            case DirectiveKind.Resume when FindOpenQuestion(session) is { } question:
-                return RefuseWhileQuestionOpen(question);
-            case DirectiveKind.Resume when command.FailIfRejected && WouldResumeSkipRejection(session):
+            case DirectiveKind.Resume when QuestionTracker.FindOpenQuestion(session) is { } question:
+                return QuestionTracker.RefuseWhileOpen(question);
+            case DirectiveKind.Resume when command.FailIfRejected && DirectiveRules.WouldResumeSkipRejection(session):
                 return SessionTurn.CreateRefusal(ApiError.StepRejected,
                     "resuming would skip a rejected step: retry the step to request approval again, or skip it explicitly");
             default:
                 turn.EmitEvent(new SessionDirective { Directive = "resume", Reason = command.Reason, Owner = command.Actor.Owner });
-                ResetEarlyCleanups(turn);
-                if (GetResumeCursor(session) > session.Cursor && LoopSchedule.FindLoop(session, session.Cursor) is not null)
-                    EndLoopSteps(turn, session.Cursor);
-                ResumeAtStep(turn, GetResumeCursor(session), command.Reason);
-                return turn.ToAcceptedDecision();
+                turn.Cleanups.ResetFinishedEarly();
+                if (DirectiveRules.GetResumeCursor(session) > session.Cursor && LoopSchedule.FindLoop(session, session.Cursor) is not null)
+                    turn.Loops.EndSteps(session.Cursor);
+                return ResumeAtStep(turn, DirectiveRules.GetResumeCursor(session), command.Reason);
         }
     }
 
-    private static SessionDecision RefuseWhileQuestionOpen(OpenQuestion open) => SessionTurn.CreateRefusal(
-        ApiError.QuestionOpen,
-        $"{(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number} is waiting for an answer: answer it or mark it as failed");
-
-    private static StepProgress? GetCurrentStep(Session session) => session.Cursor <= session.Steps.Length ? session.Steps[session.Cursor - 1] : null;
-
     private static SessionDecision HandleRetry(SessionTurn turn, GiveDirective command)
     {
-        var retrySteps = GetStepsToRetry(turn.Session);
+        var retrySteps = DirectiveRules.GetStepsToRetry(turn.Session);
         if (retrySteps.IsEmpty)
             return SessionTurn.CreateRefusal(ApiError.NothingToRetry,
                 "there is no failed, rejected or rolled-back step to retry; resume the run to continue");
         turn.EmitEvent(new SessionDirective { Directive = "retry", Reason = command.Reason, Owner = command.Actor.Owner });
         HashSet<int> reversed = [.. CleanupRules.ListReversed(turn.Session), .. LoopRetryRules.ListRestarted(turn.Session)];
-        ResetEarlyCleanups(turn);
+        turn.Cleanups.ResetFinishedEarly();
         foreach (var number in retrySteps.Reverse())
         {
             var progress = turn.Session.Steps[number - 1];
@@ -123,31 +98,16 @@ internal static partial class SessionMachine
                 Step = number,
                 Attempt = progress.Attempt + 1,
                 Reason = progress.Reason,
-                Approval = isCheck ? RetryGate.None : GetRetryGate(turn.Session.Plan.Steps[number - 1], progress),
+                Approval = isCheck ? RetryGate.None : DirectiveRules.GetRetryGate(turn.Session.Plan.Steps[number - 1], progress),
                 Automatic = false,
                 RepeatsHosts = reversed.Contains(number),
             });
         }
 
-        ResumeAtStep(turn, turn.Session.Cursor, command.Reason);
-        return turn.ToAcceptedDecision();
+        return ResumeAtStep(turn, turn.Session.Cursor, command.Reason);
     }
 
-    /// <summary>
-    /// Returns the approval that a retry requires. A risky step that has already run needs manual approval. A step that was only rejected
-    /// uses the planned gates.
-    /// </summary>
-    private static RetryGate GetRetryGate(PlannedStep step, StepProgress progress) =>
-        ApprovalGateEvaluator.RequiresApprovalOnRetry(step) && (progress.Dispatched || progress.Gate == RetryGate.Human)
-            ? RetryGate.Human
-            : RetryGate.AsPlanned;
-
-    /// <summary>
-    /// Returns whether the gate after the last step was rejected. A retry then runs the last step again before requesting approval.
-    /// </summary>
-    private static bool WasFinalGateRejected(Session session) => session.Reason == SessionReason.Rejected && session.Cursor > session.Steps.Length;
-
-    private static void ResumeAtStep(SessionTurn turn, int nextStep, string reason)
+    private static SessionDecision ResumeAtStep(SessionTurn turn, int nextStep, string reason)
     {
         turn.EmitEvent(new SessionResumed
         {
@@ -156,14 +116,14 @@ internal static partial class SessionMachine
             Detail = reason,
         });
 
-        AdvanceOrQueueForWorker(turn);
+        return Accept(turn, Continuation.Resume);
     }
 
     private static SessionDecision HandleRollbackRequest(SessionTurn turn, RollBackSession command)
     {
         var session = turn.Session;
-        if (FindOpenQuestion(session) is { IsRollback: true } rollbackQuestion)
-            return RefuseWhileQuestionOpen(rollbackQuestion);
+        if (QuestionTracker.FindOpenQuestion(session) is { IsRollback: true } rollbackQuestion)
+            return QuestionTracker.RefuseWhileOpen(rollbackQuestion);
         if (session.HasFinishedChanges)
             return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "the run only follows a log now; cancel it, and then undo it");
         if (command.StepNumber is { } number)
@@ -187,40 +147,10 @@ internal static partial class SessionMachine
             Directive = "rollback",
             Reason = command.Reason,
             RollbackStep = command.StepNumber,
-            StopBy = session.Run is null ? null : GetStopDeadline(turn),
+            StopBy = session.Run is null ? null : turn.Stops.GetDeadline(),
         });
-        if (session.Run is null) StartRequestedRollback(turn, command.StepNumber, workerLost: false, command.AcceptedConflictId);
-        return turn.ToAcceptedDecision();
-    }
-
-    /// <summary>Starts the rollback that an operator requested, now that no command is running.</summary>
-    private static void StartRequestedRollback(SessionTurn turn, int? onlyStep, bool workerLost, string? acceptedConflictId = null)
-    {
-        var session = turn.Session;
-        if (session.Cleanup is not null)
-        {
-            ContinueCleanupAfterStop(turn, workerLost);
-            return;
-        }
-
-        var rollbackSteps = onlyStep is { } number
-            ? RollbackStepSelector.CanRollBack(session, number) ? [number] : []
-            : RollbackStepSelector.SelectAllSteps(session);
-        var then = workerLost || onlyStep is not null ? AfterRollback.Pause : AfterRollback.Fail;
-        var cause = workerLost ? SessionReason.WorkerLost : SessionReason.RolledBack;
-        if (!rollbackSteps.IsEmpty)
-            StartRollback(turn, rollbackSteps, then, cause, acceptedConflictId, passesBarrier: onlyStep is not null || IsPausedAtBarrier(session));
-        else
-            turn.EmitEvent(
-                new SessionPaused
-                {
-                    To = SessionState.Paused,
-                    Reason = workerLost ? SessionReason.WorkerLost : null,
-                    Detail = workerLost
-                        ? "the worker was lost; no rollback is defined for the steps that may have run"
-                        : "stopped; no rollback is defined for the steps that ran",
-                }
-            );
+        if (session.Run is not null) return turn.ToAcceptedDecision();
+        return Accept(turn, turn.Rollbacks.StartRequested(command.StepNumber, workerLost: false, command.AcceptedConflictId));
     }
 
     private static SessionDecision RefuseWithoutRollback(Session session)
@@ -228,5 +158,21 @@ internal static partial class SessionMachine
         var hasUndo = session.Plan.Steps.Any(step => step.OfferedUndo is not null && session.Steps[step.Number - 1].State == StepState.Succeeded);
         var advice = hasUndo ? ". To reverse their saved changes, cancel the run, and then undo it" : "";
         return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, $"no rollback is defined for the steps that ran{advice}");
+    }
+
+    private static SessionDecision HandleAnswer(SessionTurn turn, AnswerStep command)
+    {
+        if (turn.Questions.RefuseAnswer(command) is { } refused) return refused;
+        var open = QuestionTracker.FindOpenQuestion(turn.Session)!;
+        Refusal? refusal = null;
+        var outputs = command.CouldNot is null
+            ? ManualStepAnswerValidator.ValidateAnswer(open.Question, command.Answer, command.Values, out refusal)
+            : null;
+        if (refusal is not null) return new SessionDecision.Refused(refusal);
+
+        var detail = string.Join(
+            ": ", new[] { outputs is [var answer, ..] ? answer.Value : "marked as failed", command.CouldNot ?? command.Notes }.OfType<string>());
+        turn.EmitEvent(new SessionDirective { Directive = "answer", Reason = detail });
+        return Accept(turn, turn.Questions.Complete(open, outputs, StepReason.Rejected, detail));
     }
 }

@@ -1,145 +1,136 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Loops;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.StepChecks;
-using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
+/// <summary>Chooses a run's next action.</summary>
 internal static partial class SessionMachine
 {
+    private static SessionDecision Accept(SessionTurn turn, Continuation continuation, long ackedStreamSeq = 0)
+    {
+        Continue(turn, continuation);
+        return turn.ToAcceptedDecision(ackedStreamSeq);
+    }
+
+    /// <summary>Advances the session until it waits or ends.</summary>
+    private static void Continue(SessionTurn turn, Continuation continuation)
+    {
+        var ignoreRetryDelay = false;
+        while (continuation != Continuation.Wait)
+        {
+            if (continuation == Continuation.Resume && TryQueueForWorker(turn)) return;
+            if (continuation != Continuation.Repeat) ignoreRetryDelay = continuation != Continuation.Advance;
+            continuation = AdvanceSession(turn, ignoreRetryDelay);
+        }
+    }
+
     /// <summary>
-    /// Advances the session. This is the only place that chooses the next action: pause, open a gate, complete, queue for a worker or
-    /// dispatch a command.
+    /// Acquires a worker before opening the next gate, so that approval is never requested for a step that cannot run. Manual steps need no
+    /// worker.
     /// </summary>
-    private static void AdvanceSession(SessionTurn turn, bool ignoreRetryDelay = false)
+    private static bool TryQueueForWorker(SessionTurn turn)
     {
-        while (true)
-        {
-            var session = turn.Session;
-            var next = session.GetNextStepNumber();
-            if (TryWithdraw(turn, next) || TryHaltBeforeStep(turn, session, next)) return;
-            if (PrepareNextStep(turn, next) is not StepReadiness.Ready and var readiness)
-            {
-                if (readiness == StepReadiness.Halted) return;
-                continue;
-            }
-
-            if (next <= session.Steps.Length && session.Plan.Steps[next - 1] is { Ask: not null } manual)
-            {
-                PauseForAnswer(turn, manual);
-                return;
-            }
-
-            if (next <= session.Steps.Length && session.Steps[next - 1].AwaitsOpinion) return;
-            if (TryMoveToSegment(turn, next)) return;
-            var pendingGate = ApprovalGateEvaluator.FindPendingGate(session, next);
-            // An automatic gate opens at once, and the check runs in the next round.
-            var check = pendingGate is { Gate.Automatic: true } && session.Placement.Ready ? null : CheckStep(session, next, turn.DecisionContext);
-            if (check is StepCheckResult.Denied denied)
-            {
-                StopAtDeniedStep(turn, next, denied);
-                return;
-            }
-
-            if (pendingGate is { } gate)
-            {
-                if (!TryAdvanceAtGate(turn, next, gate, check)) return;
-                continue;
-            }
-
-            if (next > session.Steps.Length)
-            {
-                turn.EmitEvent(ItemFormatter.DescribeFailuresAtEnd(session) is { } failures
-                    ? CreateStopEvent(SessionState.Failed, SessionReason.StepFailed, failures)
-                    : new SessionCompleted { To = SessionState.Completed, Detail = DescribeBypassedSteps(session) });
-                return;
-            }
-
-            DispatchStepIfAllowed(turn, session, next, check, ignoreRetryDelay);
-            return;
-        }
-    }
-
-    /// <summary>Returns true if the session can continue in this turn. Otherwise it waits for a worker or for the gate's approval.</summary>
-    private static bool TryAdvanceAtGate(SessionTurn turn, int next, (int At, PlannedGate Gate) gate, StepCheckResult? check)
-    {
-        // The worker was released while approval was pending. Acquire another one before opening the next gate.
-        if (turn.Session.Placement.Kind == PlacementKind.None && next <= turn.Session.Steps.Length)
-        {
-            turn.Placement.QueueForWorker();
+        var session = turn.Session;
+        var next = session.GetNextStepNumber();
+        var needsWorker = next <= session.Steps.Length && session.Plan.Steps[next - 1].Ask is null;
+        if (session.Placement.Kind != PlacementKind.None || !needsWorker || session.Plan.RequestedGrant is not null)
             return false;
-        }
-
-        var canBeGranted = !gate.Gate.Automatic && check is not StepCheckResult.NeedsApproval;
-        var grant = canBeGranted ? GrantRules.FindGrant(turn.Session, next, turn.DecisionContext) : null;
-        var onCallGate = canBeGranted ? OnCallReadRules.FindGate(turn.Session, next, turn.DecisionContext) : null;
-        var isGranted = grant is not null || onCallGate is not null;
-        if (TryStartInspection(turn, gate.Gate, isGranted ? next : null)) return false;
-        if (!gate.Gate.Automatic && TryMoveAfterInspections(turn, gate.Gate, next)) return false;
-        if (FillKnownValues(turn, gate.Gate.StepNumbers, next)) return true;
-        gate.Gate = ApprovalGateEvaluator.RemoveIncompleteSteps(turn.Session, gate.Gate, next);
-        if (grant is not null && GrantRules.HasPassedSearches(turn.Session, next))
-            return turn.Approvals.TryPassGate((gate.At, GrantRules.CreateGate(turn.Session.Plan.Steps[next - 1], grant)), grant);
-        if (onCallGate is not null && GrantRules.HasPassedSearches(turn.Session, next)) return turn.Approvals.TryPassGate((gate.At, onCallGate));
-        if (!gate.Gate.Automatic && turn.Session.Plan.GrantMatch is not null) return TryPassGateUnderGrant(turn, gate, check);
-        return turn.Approvals.TryPassGate(
-            check is StepCheckResult.NeedsApproval approval && !gate.Gate.Automatic ? (gate.At, approval.MergeInto(gate.Gate)) : gate);
+        turn.Placement.QueueForWorker();
+        return true;
     }
 
-    /// <summary>Handles a request for a grant, an empty undo, a deferred failure or a pause. Returns true to halt.</summary>
-    private static bool TryHaltBeforeStep(SessionTurn turn, Session session, int next)
+    /// <summary>
+    /// This is the only place that chooses the next action: pause, open a gate, complete, queue for a worker or dispatch a command.
+    /// </summary>
+    private static Continuation AdvanceSession(SessionTurn turn, bool ignoreRetryDelay)
     {
+        var session = turn.Session;
+        var next = session.GetNextStepNumber();
+        if ((WithdrawIfRemoved(turn, next) ?? HaltBeforeStep(turn, next) ?? PrepareNextStep(turn, next)) is { } continuation) return continuation;
+        if (next <= session.Steps.Length && session.Plan.Steps[next - 1] is { Ask: not null } manual)
+        {
+            turn.Questions.PauseForAnswer(manual);
+            return Continuation.Wait;
+        }
+
+        if (next <= session.Steps.Length && session.Steps[next - 1].AwaitsOpinion) return Continuation.Wait;
+        if (turn.Moves.TryMoveToSegment(next)) return Continuation.Wait;
+        var pendingGate = ApprovalGateEvaluator.FindPendingGate(session, next);
+        // An automatic gate opens at once, and the check runs in the next round.
+        var skipsCheck = pendingGate is { Gate.Automatic: true } && session.Placement.Ready;
+        var check = skipsCheck ? null : StepCheckRules.CheckStep(session, next, turn.DecisionContext);
+        if (check is StepCheckResult.Denied denied)
+            return turn.Failures.StopAtDeniedStep(next, denied);
+        if (pendingGate is { } gate)
+            return turn.Gates.Open(next, gate, check);
+
+        if (next > session.Steps.Length)
+        {
+            turn.EmitEvent(ItemFormatter.DescribeFailuresAtEnd(session) is { } failures
+                ? new SessionFailed { To = SessionState.Failed, Reason = SessionReason.StepFailed, Detail = failures }
+                : new SessionCompleted { To = SessionState.Completed, Detail = DescribeBypassedSteps(session) });
+            return Continuation.Wait;
+        }
+
+        if (session.Plan.Steps[next - 1].Decision is { Verdict: Verdict.Deny } denial)
+            return turn.Failures.DenyStep(next, denial);
+        DispatchStepIfAllowed(turn, session, next, check, ignoreRetryDelay);
+        return Continuation.Wait;
+    }
+
+    /// <summary>Ends the run of a removed requester that no withdrawal has reached, as after a crash. Returns null for any other run.</summary>
+    private static Continuation? WithdrawIfRemoved(SessionTurn turn, int next)
+    {
+        if (next > turn.Session.Steps.Length || WithdrawalRules.FindReason(turn.Session, turn.DecisionContext) is not { } reason)
+            return null;
+        turn.Approvals.VoidOpen();
+        return turn.Cleanups.StopRun(SessionState.Cancelled, SessionReason.CancelledByOperator, reason);
+    }
+
+    /// <summary>Handles the end of a cleanup, a request for a grant, an empty undo, a deferred failure or a pause. Returns null to go on.</summary>
+    private static Continuation? HaltBeforeStep(SessionTurn turn, int next)
+    {
+        var session = turn.Session;
         if (session.Cleanup is { } cleanup)
         {
-            if (next > session.Steps.Length)
-                FinishCleanup(turn, cleanup.Started);
-            return next > session.Steps.Length;
+            if (next <= session.Steps.Length) return null;
+            turn.Cleanups.Finish(cleanup.Started);
+            return Continuation.Wait;
         }
 
         if (session.Plan.RequestedGrant is not null)
         {
-            AdvanceGrantRequest(turn);
-            return true;
+            turn.Gates.AdvanceGrantRequest();
+            return Continuation.Wait;
         }
 
         if (EmptyUndoRules.IsEmpty(session))
         {
-            foreach (var step in session.Steps.Where(step => step.IsAhead)) SkipStep(turn, step.Number, "nothing to undo");
+            foreach (var step in session.Steps.Where(step => step.IsAhead))
+                turn.EmitEvent(new StepSkipped { Step = step.Number, Detail = "nothing to undo" });
             turn.EmitEvent(new SessionCompleted { To = SessionState.Completed, Detail = EmptyUndoRules.Detail });
-            return true;
+            return Continuation.Wait;
         }
 
         if ((WaveRules.FindFailureInFinishedGroup(session, next) ?? ReadBatchRules.FindDeferredFailure(session, next)) is { } failedStep)
-        {
-            ApplyFailurePolicy(turn, failedStep, SessionReason.StepFailed);
-            return true;
-        }
-
-        if (session.PauseRequested is { } pauseReason && !(session.PausesAfterHost && WaveRules.IsInMiddleOfRound(session, next)))
-        {
-            turn.EmitEvent(new SessionPaused
-            {
-                To = SessionState.Paused,
-                Detail = pauseReason + PauseMessages.DescribeRemainingHosts(session, next),
-            }, session.PauseRequestedBy);
-            return true;
-        }
-
-        return false;
+            return turn.Failures.ApplyPolicy(failedStep, SessionReason.StepFailed);
+        return turn.Stops.TryPauseBeforeStep(next) ? Continuation.Wait : null;
     }
 
-    /// <summary>Dispatches a step that has passed its gates, unless policy denies it or it must wait for a worker, a retry or its targets.</summary>
+    private static Continuation? PrepareNextStep(SessionTurn turn, int next)
+    {
+        if (WindowRules.FindPendingWindow(turn.Session) is { } window)
+            return turn.Window.PrepareStep(next, window);
+        return next > turn.Session.Steps.Length ? null : turn.Preparer.PrepareStep(next);
+    }
+
+    /// <summary>Dispatches a step that has passed its gates, unless it must wait for a worker, a retry, its targets or another approval.</summary>
     private static void DispatchStepIfAllowed(SessionTurn turn, Session session, int next, StepCheckResult? check, bool ignoreRetryDelay)
     {
-        if (session.Plan.Steps[next - 1].Decision is { Verdict: Verdict.Deny } denial)
-        {
-            DenyStep(turn, next, denial);
-            return;
-        }
-
         if (!session.Placement.Ready)
         {
             if (session.Placement.Kind is PlacementKind.None or PlacementKind.Held) turn.Placement.QueueForWorker();
@@ -147,37 +138,15 @@ internal static partial class SessionMachine
         }
 
         if (!ignoreRetryDelay && session.Steps[next - 1].RetryAt > turn.Now) return;
-        if (!TryPassStepCheck(turn, next, check) || !turn.Locks.TryPassChecks(next)) return;
-        if (TryAskAfterLostGrant(turn, next) || TryAskAfterLostWindowGrant(turn, next)) return;
-        if (GrantRules.HasLostGrant(session, next, turn.DecisionContext))
-        {
-            turn.Approvals.Request(ApprovalGateEvaluator.StepCheckGateIndex, [next], session.Plan.Steps[next - 1].Quorum, [GrantRules.Ended], null);
-            return;
-        }
-
-        if (!TryStartRecheck(turn, next))
+        if (!turn.Gates.TryPassStepCheck(next, check) || !turn.Locks.TryPassChecks(next)) return;
+        if (!turn.Gates.TryAskWithoutGrant(next) && !turn.Inspections.TryStartRecheck(next))
             DispatchStep(turn, next);
-    }
-
-    /// <summary>Describes the failed or rolled-back steps that the session continued without, or returns null if there are none.</summary>
-    private static string? DescribeBypassedSteps(Session session)
-    {
-        var failed = session.Steps.Where(s => s.State == StepState.Failed).ToArray();
-        var rolledBack = session.Steps.Where(s => s.State == StepState.RolledBack).Select(s => s.Number).ToArray();
-        var parts = failed.Select(s => $"{session.Labels.Mention(s.Number)} {(s.Reason == StepReason.Rejected ? "was rejected" : "failed")}"
-            + (s.Dispatched && StepHostFold.DescribeUnstartedHosts(session.Plan.Steps[s.Number - 1], s.Hosts) is { } hosts
-                ? $" and was {hosts}"
-                : "")).ToList();
-        if (rolledBack.Length > 0)
-            parts.Add($"{session.Labels.Mention(rolledBack)} {(rolledBack.Length == 1 ? "was" : "were")} rolled back and not rerun");
-        if (parts.Count == 0) return null;
-        return $"{string.Join(", ", parts)}; the run continued without {(failed.Length + rolledBack.Length == 1 ? "it" : "them")}";
     }
 
     /// <summary>Emits the event that records the step's command. The grain sends the command after the event is committed.</summary>
     private static void DispatchStep(SessionTurn turn, int number)
     {
-        if (ListNextItems(turn.Session, number) is [_, ..] items)
+        if (LoopTracker.ListNextItems(turn.Session, number) is [_, ..] items)
             turn.EmitEvent(new StepItems { Step = number, Items = items });
         var session = turn.Session;
         var step = ItemBinder.GetRunningStep(session, number);
@@ -200,157 +169,43 @@ internal static partial class SessionMachine
         });
     }
 
-    private static void DenyStep(SessionTurn turn, int number, PolicyDecision decision)
+    /// <summary>Describes the failed or rolled-back steps that the session continued without, or returns null if there are none.</summary>
+    private static string? DescribeBypassedSteps(Session session)
     {
-        RecordDenial(turn, number, decision);
-        HandleStepFailure(turn, number, SessionReason.PolicyDenied);
+        var failed = session.Steps.Where(s => s.State == StepState.Failed).ToArray();
+        var rolledBack = session.Steps.Where(s => s.State == StepState.RolledBack).Select(s => s.Number).ToArray();
+        var parts = failed.Select(s => $"{session.Labels.Mention(s.Number)} {(s.Reason == StepReason.Rejected ? "was rejected" : "failed")}"
+            + (s.Dispatched && StepHostFold.DescribeUnstartedHosts(session.Plan.Steps[s.Number - 1], s.Hosts) is { } hosts
+                ? $" and was {hosts}"
+                : "")).ToList();
+        if (rolledBack.Length > 0)
+            parts.Add($"{session.Labels.Mention(rolledBack)} {(rolledBack.Length == 1 ? "was" : "were")} rolled back and not rerun");
+        if (parts.Count == 0) return null;
+        return $"{string.Join(", ", parts)}; the run continued without {(failed.Length + rolledBack.Length == 1 ? "it" : "them")}";
     }
 
-    private static void RecordDenial(SessionTurn turn, int number, PolicyDecision decision)
+    /// <summary>
+    /// Applies the external policy engine's decision on the final command. A decision that is stricter than the plan denies the step,
+    /// because existing approvals do not cover it.
+    /// </summary>
+    private static SessionDecision HandleExternalPolicyDecision(SessionTurn turn, SessionInput.ExternalPolicyEvaluated evaluation)
     {
-        var step = turn.Session.Plan.Steps[number - 1];
-        var attempt = turn.Session.Steps[number - 1].Attempt;
-        turn.EmitEvent(
-            new PolicyDecided
-            {
-                Step = number,
-                To = SessionState.Executing,
-                Verdict = Verdict.Deny,
-                Rules = decision.Rules,
-                Revision = decision.Revision,
-                Digest = step.Digest,
-                Attempt = attempt,
-            }
-        );
-        turn.EmitEvent(
-            new StepFailed
-            {
-                Step = number,
-                Attempt = attempt,
-                Outcome = StepOutcome.NotRun,
-                Reason = StepReason.PolicyDenied,
-                Detail = decision.Reason,
-            }
-        );
-    }
+        var progress = turn.Session.Steps[evaluation.Step - 1];
+        if (!progress.AwaitsOpinion || progress.Attempt != evaluation.Attempt) return SessionTurn.CreateNoOp("not_waiting");
+        var step = turn.Session.Plan.Steps[evaluation.Step - 1];
+        var decision = evaluation.Decision ?? step.Decision;
+        if (DecisionStrictnessComparer.IsStricterThanApproved(decision, step, turn.Session.Plan.ValidationMode))
+            return Accept(turn, turn.Failures.DenyStep(evaluation.Step, CommandRechecker.CreateValueDenial(decision)));
 
-    /// <summary>Retries the step if the runbook allows it; otherwise applies the step's <c>on_failure</c> setting.</summary>
-    private static void HandleStepFailure(SessionTurn turn, int number, SessionReason reason)
-    {
-        var session = turn.Session;
-        var step = session.Plan.Steps[number - 1];
-        var progress = session.Steps[number - 1];
-        if (GuardRules.HasIntervened(progress))
+        turn.EmitEvent(new PolicyDecided
         {
-            ApplyFailurePolicy(turn, step, reason);
-            return;
-        }
-
-        if (CanRetryAutomatically(session, step, progress.Reason))
-        {
-            turn.EmitEvent(new StepRetrying
-            {
-                Step = number,
-                Attempt = progress.Attempt + 1,
-                Reason = progress.Reason,
-                Approval = ApprovalGateEvaluator.RequiresApprovalOnRetry(step) ? RetryGate.Human : RetryGate.None,
-                Automatic = true,
-                NextTryAt = turn.Now + TimeSpan.FromSeconds(step.RetryBackoffSeconds),
-            });
-            AdvanceSession(turn);
-            return;
-        }
-
-        HandleFinalFailure(turn, step, reason);
+            Step = evaluation.Step,
+            Verdict = decision.Verdict,
+            Rules = decision.Rules,
+            Revision = decision.Revision,
+            Digest = step.Digest,
+            Attempt = evaluation.Attempt,
+        });
+        return Accept(turn, Continuation.AdvanceWithoutDelay);
     }
-
-    private static bool CanRetryAutomatically(Session session, PlannedStep step, StepReason? reason) =>
-        session.Steps[step.Number - 1].AutomaticRetries < step.MaxRetries && IsRetryable(reason)
-        && !UnattendedRunRules.ShouldSkipRetry(session, step);
-
-    private static void HandleFinalFailure(SessionTurn turn, PlannedStep step, SessionReason reason)
-    {
-        var (session, progress) = (turn.Session, turn.Session.Steps[step.Number - 1]);
-        // The next line of a shell can test only an exit code.
-        var continues = step.OnFailure == OnFailure.Continue && (step.Terminal?.Line is null || progress.Reason == StepReason.ExitCode);
-        if (continues || (reason == SessionReason.StepFailed && WaveRules.CanContinueAfterFailure(session, step)))
-            AdvanceSession(turn);
-        else if (ReadBatchRules.CanDeferFailure(session, step)) AdvanceSession(turn);
-        else ApplyFailurePolicy(turn, step, reason);
-    }
-
-    /// <summary>Rolls back, fails or pauses the session according to the step's <c>on_failure</c> setting.</summary>
-    private static void ApplyFailurePolicy(SessionTurn turn, PlannedStep step, SessionReason reason)
-    {
-        var (session, number) = (turn.Session, step.Number);
-        if (session.Cleanup is not null)
-        {
-            AdvanceSession(turn);
-            return;
-        }
-
-        var hasLinesToDecide = step.OnFailure == OnFailure.Pause && number < session.Steps.Length;
-        if (!hasLinesToDecide && HostChangeRules.HasOnlyFailedRead(step, session.Steps[number - 1]))
-        {
-            var ending = session.Steps[number - 1].ExitCode is { } code ? $"exited with code {code}" : "timed out";
-            var kept = $"only the read at the end of {turn.Session.Labels.Mention(number)} {ending}, so the changes stay";
-            StopAfterCleanup(turn, SessionState.Failed, reason, kept);
-            return;
-        }
-
-        if (TryStopAtFailedCheck(turn, step, reason)) return;
-        if (PromptStateFold.NeedsNewApproval(session, step) || LeavesNothingToDecide(session, step)
-            || GuardRules.IgnoresFailure(step, session.Steps[number - 1]))
-            step = step with { OnFailure = OnFailure.Fail };
-        var rollbackSteps = step.OnFailure == OnFailure.Rollback ? RollbackStepSelector.SelectStepsAfterFailure(session, number) : [];
-        var detail = $"{session.Labels.MentionWithName(number)} failed{ItemFormatter.FormatFailedItems(session.Steps[number - 1])}"
-            + RollbackSummaryFormatter.FormatSkippedRollbacks(session)
-            + ReleaseRules.FormatKept(session, ReleaseRules.ListReached(session, number));
-        if (!rollbackSteps.IsEmpty) StartUnaskedRollback(turn, number, rollbackSteps, AfterRollback.Fail, reason);
-        else if (step.OnFailure == OnFailure.Fail || (step.OnFailure == OnFailure.Rollback && EndsWithoutRollback(session, step)))
-            StopAfterCleanup(turn, SessionState.Failed, reason, detail);
-        else PauseUnlessUnattended(turn, number, reason, detail);
-    }
-
-    private static void PauseUnlessUnattended(SessionTurn turn, int number, SessionReason reason, string detail, string advice = "")
-    {
-        if (UnattendedRunRules.CanEnd(turn.Session, number))
-            StopAfterCleanup(turn, SessionState.Failed, reason, detail);
-        else if (turn.Session.Cleanup is null && turn.Session.Plan.Steps[number - 1].PausesBeforeCleanup)
-            turn.EmitEvent(CreateStopEvent(SessionState.Paused, reason, detail + advice));
-        else
-            StopAfterCleanup(turn, SessionState.Paused, reason, detail + advice);
-    }
-
-    /// <summary>Returns whether a queue has failed before it started, or at its end with nothing to undo.</summary>
-    private static bool LeavesNothingToDecide(Session session, PlannedStep step)
-    {
-        if (session.Plan.RunbookId != AdHocCommand.RunbookId || step.OnFailure is not (OnFailure.Pause or OnFailure.Continue))
-            return false;
-        var hasNotRun = !SqlStepRules.IsTransactional(step) && session.Steps[step.Number - 1].Outcome == StepOutcome.NotRun;
-        return (hasNotRun || step.Number == session.Steps.Length) && RollbackStepSelector.SelectAllSteps(session).IsEmpty;
-    }
-
-    /// <summary>Returns whether a failure that leaves nothing to roll back ends the run instead of pausing it.</summary>
-    private static bool EndsWithoutRollback(Session session, PlannedStep step)
-    {
-        if (session.Plan.Environment == TargetEnvironment.Dev)
-            return true;
-        var progress = session.Steps[step.Number - 1];
-        if (session.Plan.RunbookId == AdHocCommand.RunbookId)
-            return !progress.MayHaveActed || !UnattendedRunRules.HasUnknownOutcome(session);
-        // The run ends as it would have after the skipped rollback.
-        return step.Rollback is not null && progress is { IsUnchanged: true, Outcome: StepOutcome.Failed };
-    }
-
-    /// <summary>Returns whether the runbook's handling of a failed step can lead to a rollback or a retry.</summary>
-    internal static bool CouldReverseOrRepeat(PlannedStep step) => step
-        is { MaxRetries: > 0 } or { OnFailure: OnFailure.Rollback } or { OnFailure: not OnFailure.Fail, Rollback: not null };
-
-    private static void PauseAtPartialChange(SessionTurn turn, int number) => PauseUnlessUnattended(
-        turn, number, SessionReason.StepFailed, $"{turn.Session.Labels.Mention(number)} failed and may be partly applied",
-        ", so no rollback has started. Check its effects before you retry it or roll it back");
-
-    private static bool IsRetryable(StepReason? reason) => reason is StepReason.ExitCode or StepReason.Timeout or StepReason.ExpectationFailed
-        or StepReason.CredentialError or StepReason.SandboxError or StepReason.Unreachable;
 }

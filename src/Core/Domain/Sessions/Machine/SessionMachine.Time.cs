@@ -2,46 +2,9 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
+/// <summary>Handles deadlines that have passed.</summary>
 internal static partial class SessionMachine
 {
-    /// <summary>Returns the session's earliest deadline, or null if it has none.</summary>
-    public static SessionDeadline? GetNextDeadline(Session session)
-    {
-        var deadline = GetStateDeadline(session);
-        if (session.Run is not null || WindowRules.FindPendingWindow(session) is not { } window) return deadline;
-        return deadline?.At < window.StartBy ? deadline : new(window.StartBy, IsWorkerDeadline: false);
-    }
-
-    private static SessionDeadline? GetStateDeadline(Session session)
-    {
-        if (session.Ended) return null;
-        var placement = session.Placement;
-        if (PlacementTracker.IsIdleOnOutdatedWorker(session)) return new(session.LastAt, IsWorkerDeadline: false);
-        if (session.Run is { } execution)
-            return new(execution.Stop?.StopBy ?? execution.ResultBy, IsWorkerDeadline: true);
-        return session.State switch
-        {
-            SessionState.WaitingForApproval => session.OpenApproval?.Request.ExpiresAt is { } expires ? new(expires, IsWorkerDeadline: false) : null,
-            SessionState.Paused => GetAnswerDeadline(session) is { } answerDeadline ? new(answerDeadline, IsWorkerDeadline: false) : null,
-            _ => placement.Kind switch
-            {
-                PlacementKind.Seeking =>
-                    new(placement.NextTryAt ?? placement.Deadline!.Value, IsWorkerDeadline: false) { QueueDeadline = placement.Deadline },
-                PlacementKind.Offered => new(placement.Deadline!.Value, IsWorkerDeadline: true),
-                PlacementKind.Held when session.TargetsWaitUntil is { } until => new(until, IsWorkerDeadline: false),
-                PlacementKind.Held when session.State == SessionState.Executing && GetNextRetryTime(session) is { } retry =>
-                    new(retry, IsWorkerDeadline: false),
-                _ => null,
-            },
-        };
-    }
-
-    private static DateTimeOffset? GetNextRetryTime(Session session)
-    {
-        var next = session.GetNextStepNumber();
-        return next <= session.Steps.Length ? session.Steps[next - 1].RetryAt : null;
-    }
-
     private static SessionDecision CheckStepDeadlines(SessionTurn turn)
     {
         var session = turn.Session;
@@ -49,20 +12,18 @@ internal static partial class SessionMachine
         {
             if ((execution.Stop?.StopBy ?? execution.ResultBy) > turn.Now)
                 return SessionTurn.CreateNoOp("not_due");
-            HandleLostStepExecution(
-                turn,
+            var continuation = turn.Losses.HandleLostExecution(
                 "unresponsive",
                 execution.Stop is null ? StepReason.Timeout : StepReason.Cancelled,
                 execution.Stop is null ? SessionReason.TimedOut : SessionReason.WorkerLost,
                 WorkerLossEvidence.Silent
             );
-            return turn.ToAcceptedDecision();
+            return Accept(turn, continuation);
         }
 
         if (session.TargetsWaitSince is not null) return turn.Locks.CheckWaitTimeout();
-        if (GetNextRetryTime(session) > turn.Now) return SessionTurn.CreateNoOp("not_due");
-        AdvanceSession(turn);
-        return turn.ToAcceptedDecision();
+        if (DeadlineRules.GetNextRetryTime(session) > turn.Now) return SessionTurn.CreateNoOp("not_due");
+        return Accept(turn, Continuation.Advance);
     }
 
     private static SessionDecision CheckRollbackDeadlines(SessionTurn turn, DateTimeOffset? ackedAt)
@@ -75,16 +36,12 @@ internal static partial class SessionMachine
             _ => SessionTurn.CreateNoOp("not_due"),
         };
     }
-}
 
-/// <summary>A time at which a session must check for timeouts.</summary>
-/// <param name="At">The earliest time to check.</param>
-/// <param name="IsWorkerDeadline">
-/// Whether a worker must meet the deadline. Such deadlines are extended after a server restart, because workers could not report during the
-/// outage.
-/// </param>
-internal readonly record struct SessionDeadline(DateTimeOffset At, bool IsWorkerDeadline)
-{
-    /// <summary>While the session is waiting for a worker, the time at which the search times out.</summary>
-    public DateTimeOffset? QueueDeadline { get; init; }
+    private static SessionDecision CheckQuestionTimeout(SessionTurn turn)
+    {
+        if (QuestionTracker.GetAnswerDeadline(turn.Session) is not { } deadline || deadline > turn.Now)
+            return SessionTurn.CreateNoOp("not_due");
+        var open = QuestionTracker.FindOpenQuestion(turn.Session)!;
+        return Accept(turn, turn.Questions.Complete(open, null, StepReason.Timeout, "timed out waiting for an answer"));
+    }
 }

@@ -40,7 +40,7 @@ internal static partial class SessionMachine
             new SessionDecision.Refused(refusal),
         CommandReceived(var command) when LockTakeoverRules.MustReacquire(session, command) => ReacquireAndRouteCommand(turn, input),
         CommandReceived => RouteCommand(turn, session, input),
-        TimePassed when WindowRules.IsMissed(session, turn.DecisionContext) => FailForMissedWindow(turn),
+        TimePassed when WindowRules.IsMissed(session, turn.DecisionContext) => Accept(turn, turn.Window.FailAsMissed()),
         TimePassed when PlacementTracker.IsIdleOnOutdatedWorker(session) => turn.Placement.LeaveOutdatedWorker(),
         FrameReceived => RouteFrame(turn, session, input),
         _ => RouteNotification(turn, session, input),
@@ -59,7 +59,7 @@ internal static partial class SessionMachine
 
         (_, CommandReceived(PauseSession or RollBackSession)) when session.Cleanup is not null =>
             SessionTurn.CreateRefusal(ApiError.RollbackRunning, "the cleanup is running; wait for it, or cancel the run to stop it"),
-        (Queued or AssigningWorker or WaitingForApproval or Executing, CommandReceived(PauseSession pause)) => HandlePause(turn, pause),
+        (Queued or AssigningWorker or WaitingForApproval or Executing, CommandReceived(PauseSession pause)) => turn.Stops.HandlePause(pause),
         (Paused, CommandReceived(PauseSession)) => SessionTurn.CreateNoOp("already_paused"),
         (SessionState.Rollback, CommandReceived(PauseSession)) =>
             SessionTurn.CreateRefusal(ApiError.RollbackRunning, "a rollback in progress cannot be paused; cancel the run to stop it"),
@@ -69,7 +69,7 @@ internal static partial class SessionMachine
 
         (Paused, CommandReceived(AnswerStep answer)) => HandleAnswer(turn, answer),
         (Queued or AssigningWorker or WaitingForApproval or Executing or SessionState.Rollback, CommandReceived(AnswerStep answer)) =>
-            RefuseStaleAnswer(session, answer),
+            QuestionTracker.RefuseStaleAnswer(session, answer),
 
         (Paused, CommandReceived(GiveDirective directive)) => HandleDirective(turn, directive),
         (Queued or AssigningWorker or WaitingForApproval or Executing or SessionState.Rollback, CommandReceived(GiveDirective)) =>
@@ -203,7 +203,7 @@ internal static partial class SessionMachine
             Traceparent = create.Traceparent,
         };
         var turn = new SessionTurn(SessionFold.CreateInitialState(decisionContext.Session, create.Actor.Tenant, plan, created), decisionContext);
-        AdvanceOrQueueForWorker(turn);
+        Continue(turn, Continuation.Resume);
         return new SessionDecision.Accepted(turn.Session, [created, .. turn.Events]);
     }
 
@@ -211,8 +211,7 @@ internal static partial class SessionMachine
     {
         if (turn.Session.TargetsWaitSince is null || !turn.Session.Placement.Ready) return SessionTurn.CreateNoOp("not_waiting");
         if (turn.DecisionContext.Targets is not { Taken: true }) return SessionTurn.CreateNoOp("targets_held");
-        AdvanceSession(turn, ignoreRetryDelay: true);
-        return turn.ToAcceptedDecision();
+        return Accept(turn, Continuation.AdvanceWithoutDelay);
     }
 
     /// <summary>
@@ -238,7 +237,7 @@ internal static partial class SessionMachine
     private static SessionDecision HandleApprovalUpdate(SessionTurn turn, Approval approval)
     {
         if (approval.Id != turn.Session.OpenApproval!.Id) return SessionTurn.CreateNoOp("other_approval");
-        if (turn.Approvals.RecordUpdate(approval)) AdvanceSession(turn);
-        return turn.ToAcceptedDecision();
+        var isApproved = turn.Approvals.RecordUpdate(approval);
+        return Accept(turn, isApproved ? Continuation.Advance : Continuation.Wait);
     }
 }

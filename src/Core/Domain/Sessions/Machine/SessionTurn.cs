@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -15,13 +16,26 @@ internal sealed class SessionTurn(Session session, DecisionContext decisionConte
     public DateTimeOffset Now => DecisionContext.Now;
     public SessionOptions Options => DecisionContext.Options;
 
-    // Each of these keeps one part of the session's state. None of them advances the run, which only SessionMachine does.
+    // Each of these keeps one part of the session's state. Only SessionMachine advances the run, as their Continuation directs.
     public ApprovalTracker Approvals => field ??= new(this);
     public PlacementTracker Placement => field ??= new(this);
     public TargetLockTracker Locks => field ??= new(this);
     public TakeoverTracker Takeovers => field ??= new(this);
     public OutputRecorder Output => field ??= new(this);
     public CredentialTracker Credentials => field ??= new(this);
+    public CleanupTracker Cleanups => field ??= new(this);
+    public StopTracker Stops => field ??= new(this);
+    public RollbackTracker Rollbacks => field ??= new(this);
+    public FailureHandler Failures => field ??= new(this);
+    public StepPreparer Preparer => field ??= new(this);
+    public LoopTracker Loops => field ??= new(this);
+    public WindowTracker Window => field ??= new(this);
+    public GateOpener Gates => field ??= new(this);
+    public InspectionTracker Inspections => field ??= new(this);
+    public DriftHandler Drift => field ??= new(this);
+    public QuestionTracker Questions => field ??= new(this);
+    public WorkerMoveTracker Moves => field ??= new(this);
+    public WorkerLossHandler Losses => field ??= new(this);
 
     /// <summary>The cost limit shared by all conditions evaluated in this turn.</summary>
     public EvaluationBudget Budget => field ??= new();
@@ -51,6 +65,18 @@ internal sealed class SessionTurn(Session session, DecisionContext decisionConte
         if (stamped is EndingEvent ending && !Session.OpenLeases.IsEmpty) stamped = ending with { OpenLeases = Session.OpenLeases };
         Session = SessionFold.ApplyEvent(Session, stamped);
         (_events ??= new(4)).Add(stamped);
+    }
+
+    /// <summary>Fails, cancels or pauses the run at once, without its cleanups.</summary>
+    public void EmitStop(SessionState state, SessionReason? reason, string detail, string? actor = null)
+    {
+        SessionEvent stop = state switch
+        {
+            SessionState.Failed => new SessionFailed { To = state, Reason = reason, Detail = detail },
+            SessionState.Cancelled => new SessionCancelled { To = state, Reason = reason, Detail = detail },
+            _ => new SessionPaused { To = state, Reason = reason, Detail = detail },
+        };
+        EmitEvent(stop, actor);
     }
 
     /// <summary>Marks the worker as ready after its pre-flight check. The next event makes this durable.</summary>

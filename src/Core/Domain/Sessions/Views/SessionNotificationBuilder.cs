@@ -68,7 +68,7 @@ internal static class SessionNotificationBuilder
         }
 
         if (after.State == SessionState.Paused && !IsPausedByFailure(before)) return [];
-        ImmutableArray<string> types = SessionMachine.FindOpenQuestion(before) is null
+        ImmutableArray<string> types = QuestionTracker.FindOpenQuestion(before) is null
             ? [NotificationEventTypes.SessionPaused]
             : [NotificationEventTypes.QuestionAsked, NotificationEventTypes.QuestionReminder];
         return IsPausedByFailure(before) ? types.Add(NotificationEventTypes.SessionFailed) : types;
@@ -107,7 +107,7 @@ internal static class SessionNotificationBuilder
     private static IEnumerable<OutboxRow> BuildPauseRows(
         Session after, long seq, SessionEvent paused, PolicyDecided? denial, ImmutableArray<TimeSpan> reminderDelays)
     {
-        var open = SessionMachine.FindOpenQuestion(after);
+        var open = QuestionTracker.FindOpenQuestion(after);
         var type = open is null ? NotificationEventTypes.SessionPaused : NotificationEventTypes.QuestionAsked;
         // A run that pauses after a failure may never reach `failed`, so those who follow failures are told now.
         yield return CreateRow(type, after, seq, paused, open, denial) with

@@ -82,7 +82,7 @@ internal static class SessionNotificationPayload
         if (paused.Reason is null) json.WriteString("paused_by", paused.CausedBy);
         WriteDetail(json, session, paused.Reason, paused.Detail, denial);
         json.WriteStartArray("directives");
-        foreach (var directive in SessionMachine.GetAvailableDirectives(session)) json.WriteStringValue(directive.Directive.ToWireName());
+        foreach (var directive in DirectiveRules.GetAvailableDirectives(session)) json.WriteStringValue(directive.Directive.ToWireName());
         json.WriteEndArray();
     }
 

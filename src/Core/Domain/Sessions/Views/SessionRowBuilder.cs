@@ -19,7 +19,7 @@ internal static class SessionRowBuilder
         StartedAt = after.StartedAt,
         CompletedAt = after.CompletedAt,
         UpdatedAt = now,
-        DeadlineAt = SessionMachine.GetNextDeadline(after)?.At,
+        DeadlineAt = DeadlineRules.GetNextDeadline(after)?.At,
         ScheduledFor = WindowRules.GetScheduledTime(after),
         Outcome = RunRecapBuilder.FindOutcome(after)?.Outcome,
         Headline = RunRecapBuilder.FindListHeadline(after),

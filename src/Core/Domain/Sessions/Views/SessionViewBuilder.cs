@@ -69,11 +69,11 @@ internal static class SessionViewBuilder
             UndoableUntil = UndoableChangeFinder.GetExpiry(session),
             Stopping = PauseMessages.DescribePendingStop(session),
             StoppedBy = GetStoppedBy(session),
-            Directives = SessionMachine.GetAvailableDirectives(session),
+            Directives = DirectiveRules.GetAvailableDirectives(session),
             TakeoverWarning = LockTakeoverRules.FormatWarning(session),
             PauseEventId = session.State == SessionState.Paused ? session.PausedSeq : null,
             HasUnknownOutcome = session.State == SessionState.Paused && session.Steps.Any(LockTakeoverRules.MayStillBeRunning),
-            QuestionId = SessionMachine.FindOpenQuestion(session) is null ? null : session.PausedSeq,
+            QuestionId = QuestionTracker.FindOpenQuestion(session) is null ? null : session.PausedSeq,
         };
     }
 
@@ -101,7 +101,7 @@ internal static class SessionViewBuilder
         if (session.Run?.Stop is { Cancels: true } stop) return stop.RequestedBy;
         if (session.PauseRequested is not null) return session.PauseRequestedBy;
         var isStopped = session.State == SessionState.Cancelled
-            || (session is { State: SessionState.Paused, Reason: null } && SessionMachine.FindOpenQuestion(session) is null);
+            || (session is { State: SessionState.Paused, Reason: null } && QuestionTracker.FindOpenQuestion(session) is null);
         return isStopped && session.MovedBy is { } actor && actor != "system" && !actor.StartsWith("worker:", StringComparison.Ordinal)
             ? actor
             : null;

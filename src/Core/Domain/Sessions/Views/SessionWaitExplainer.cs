@@ -56,11 +56,11 @@ internal static class SessionWaitExplainer
             SessionState.Completed or SessionState.Failed or SessionState.Cancelled => "nothing (the run has ended)",
             SessionState.WaitingForApproval when session.OpenApproval is { } open =>
                 $"approval {open.Id}: {open.Request.Quorum}, for {session.Labels.Mention(open.Request.StepNumbers)}",
-            SessionState.Paused when SessionMachine.FindOpenQuestion(session) is { Question: var question } open =>
+            SessionState.Paused when QuestionTracker.FindOpenQuestion(session) is { Question: var question } open =>
                 $"an answer to {(open.IsRollback ? "the rollback of " : "")}{session.Labels.MentionWithName(open.Step.Number)}"
                     + (question.By is { } role ? $" from {role}" : ""),
             SessionState.Paused =>
-                $"an operator action ({string.Join(", ", SessionMachine.GetAvailableDirectives(session).Select(d => d.Directive.ToWireName()))}); paused"
+                $"an operator action ({string.Join(", ", DirectiveRules.GetAvailableDirectives(session).Select(d => d.Directive.ToWireName()))}); paused"
                 + FormatActorAndDetail(SessionViewBuilder.GetStoppedBy(session), session.Detail),
             _ when WindowRules.GetScheduledTime(session) > now => $"its start time, {session.Origin!.Window!.Describe()}",
             _ when session is { TargetsWaitSince: not null, Placement.Kind: PlacementKind.Seeking or PlacementKind.Held } => locks.IsEmpty

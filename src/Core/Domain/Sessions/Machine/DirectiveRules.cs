@@ -1,16 +1,17 @@
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Loops;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>Lists and describes the directives that a paused session accepts.</summary>
-internal static partial class SessionMachine
+internal static class DirectiveRules
 {
     /// <summary>Returns the available directives, most likely first, or a default array if the session is not paused.</summary>
     public static ImmutableArray<DirectiveView> GetAvailableDirectives(Session session)
     {
         if (session.State != SessionState.Paused) return default;
-        var question = FindOpenQuestion(session);
+        var question = QuestionTracker.FindOpenQuestion(session);
         var isManualRollback = question is { IsRollback: true };
         var rollbackFailed = session.Reason == SessionReason.RollbackFailed;
         var prefix = rollbackFailed ? "skip the rollback and " : "";
@@ -87,7 +88,7 @@ internal static partial class SessionMachine
         return blocked is null ? "" : $"; {session.Labels.Mention(blocked.Number)} cannot run without its preview";
     }
 
-    private static bool WouldResumeSkipRejection(Session session) => session.Reason == SessionReason.Rejected
+    public static bool WouldResumeSkipRejection(Session session) => session.Reason == SessionReason.Rejected
         || CreateResumeDirective(session, "", GetStepsToRetry(session)).Steps.Any(number => session.Steps[number - 1].Reason == StepReason.Rejected);
 
     /// <summary>Formats the step's remaining hosts if it has succeeded on some of them; otherwise returns an empty string.</summary>
@@ -99,17 +100,19 @@ internal static partial class SessionMachine
     }
 
     /// <summary>Returns the step number from which a resumed session searches for its next step.</summary>
-    private static int GetResumeCursor(Session session) => (GetCurrentStep(session), LoopSchedule.FindLoop(session, session.Cursor)) switch
+    public static int GetResumeCursor(Session session) => (GetCurrentStep(session), LoopSchedule.FindLoop(session, session.Cursor)) switch
     {
         (null or { IsAhead: true }, _) or ({ State: StepState.Skipped }, not null) => session.Cursor,
         (_, var loop) => (loop?.Last ?? session.Cursor) + 1,
     };
 
+    public static StepProgress? GetCurrentStep(Session session) => session.Cursor <= session.Steps.Length ? session.Steps[session.Cursor - 1] : null;
+
     /// <summary>
     /// Returns the steps that a retry runs, in order: the failed or rejected step and any rolled-back steps before it. Running the failed
     /// step without those would deviate from the plan.
     /// </summary>
-    private static ImmutableArray<int> GetStepsToRetry(Session session)
+    public static ImmutableArray<int> GetStepsToRetry(Session session)
     {
         var last = Math.Min(session.Cursor, session.Steps.Length);
         if (HealthRules.NeedsDecision(session, last)) return [last];
@@ -135,4 +138,18 @@ internal static partial class SessionMachine
     private static int? FindPreviewStepNumber(Session session, int number) => session.Plan.Steps[number - 1].Preview is { } preview
         ? session.Plan.Steps.First(s => s.StepId == preview.PreviewStepId).Number
         : null;
+
+    /// <summary>
+    /// Returns the approval that a retry requires. A risky step that has already run needs manual approval. A step that was only rejected
+    /// uses the planned gates.
+    /// </summary>
+    public static RetryGate GetRetryGate(PlannedStep step, StepProgress progress) =>
+        ApprovalGateEvaluator.RequiresApprovalOnRetry(step) && (progress.Dispatched || progress.Gate == RetryGate.Human)
+            ? RetryGate.Human
+            : RetryGate.AsPlanned;
+
+    /// <summary>
+    /// Returns whether the gate after the last step was rejected. A retry then runs the last step again before requesting approval.
+    /// </summary>
+    private static bool WasFinalGateRejected(Session session) => session.Reason == SessionReason.Rejected && session.Cursor > session.Steps.Length;
 }

@@ -5,50 +5,25 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-internal static partial class SessionMachine
+/// <summary>Handles a lost worker, and a command whose outcome is unknown.</summary>
+internal sealed class WorkerLossHandler(SessionTurn turn)
 {
-    private static SessionDecision HandleWorkerDisconnected(SessionTurn turn, SessionInput.WorkerDisconnected disconnect)
+    /// <summary>Records the loss of a worker that was running no command.</summary>
+    public void RecordIdleLoss(SessionInput.WorkerDisconnected disconnect)
     {
-        var session = turn.Session;
-        if (session.Placement.Kind == PlacementKind.Offered)
-            return turn.Placement.FailAssignment(AssignmentFailure.WorkerLost, "the worker was lost before it was ready", null);
-        if (session.Run is not null)
-        {
-            HandleLostStepExecution(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost, disconnect.IsSilent
-                ? WorkerLossEvidence.Silent
-                : WorkerLossEvidence.Gone);
-            return turn.ToAcceptedDecision();
-        }
-
-        if (session.Placement.Lost) return SessionTurn.CreateNoOp("duplicate");
-        var isBetweenSteps = session.State == SessionState.Executing;
+        var isBetweenSteps = turn.Session.State == SessionState.Executing;
         turn.EmitEvent(
-            new WorkerLost
-            {
-                WorkerId = disconnect.Worker,
-                AssignmentId = disconnect.Assignment,
-                Reason = "lost",
-                Fenced = isBetweenSteps,
-            }
-        );
+            new WorkerLost { WorkerId = disconnect.Worker, AssignmentId = disconnect.Assignment, Reason = "lost", Fenced = isBetweenSteps });
         if (isBetweenSteps)
-            turn.EmitEvent(
-                new SessionPaused
-                {
-                    To = SessionState.Paused,
-                    Reason = SessionReason.WorkerLost,
-                    Detail = "the worker was lost between steps",
-                }
-            );
-        return turn.ToAcceptedDecision();
+            turn.EmitStop(SessionState.Paused, SessionReason.WorkerLost, "the worker was lost between steps");
     }
 
     /// <summary>
     /// Handles a running command whose outcome is unknown. The assignment is fenced, and the step is never retried automatically. If the
     /// interrupted work has stopped, its rollback runs under a new assignment. The session then pauses in every case.
     /// </summary>
-    private static void HandleLostStepExecution(
-        SessionTurn turn, string lossReason, StepReason stepReason, SessionReason reason, WorkerLossEvidence evidence)
+    public Continuation HandleLostExecution(
+        string lossReason, StepReason stepReason, SessionReason reason, WorkerLossEvidence evidence)
     {
         var session = turn.Session;
         var (execution, worker) = (session.Run!, session.Placement.Worker!.Value);
@@ -63,12 +38,13 @@ internal static partial class SessionMachine
             Silent = evidence == WorkerLossEvidence.Silent,
             ProcessesStopped = evidence == WorkerLossEvidence.ProcessesStopped,
         });
-        if (execution.IsInspection) HandleLostInspection(turn, reason);
-        else if (execution.Key.IsRollback) PauseForUnknownRollbackOutcome(turn, execution, stepReason);
-        else HandleLostCommand(turn, worker, stepReason, reason, evidence);
+        if (execution.IsInspection) return turn.Inspections.HandleLoss(reason);
+        if (!execution.Key.IsRollback) return HandleLostCommand(worker, stepReason, reason, evidence);
+        PauseForUnknownRollbackOutcome(execution, stepReason);
+        return Continuation.Wait;
     }
 
-    private static void HandleLostCommand(SessionTurn turn, WorkerId worker, StepReason stepReason, SessionReason reason, WorkerLossEvidence evidence)
+    private Continuation HandleLostCommand(WorkerId worker, StepReason stepReason, SessionReason reason, WorkerLossEvidence evidence)
     {
         var session = turn.Session;
         var execution = session.Run!;
@@ -87,7 +63,7 @@ internal static partial class SessionMachine
             Reason = stepReason,
             Detail = WorkerLossMessages.StepOutcomeUnknown + unstartedSuffix + GuardRules.DescribePendingRevert(step),
         });
-        if (TryFinishCancellation(turn, execution)) return;
+        if (turn.Stops.TryFinishCancellation(execution)) return Continuation.Wait;
 
         var pause = new SessionPaused
         {
@@ -97,18 +73,19 @@ internal static partial class SessionMachine
                 + unstartedSuffix + GuardRules.DescribePendingRevert(step),
         };
         var rollbackSteps = GetRollbackStepsAfterLoss(turn.Session, execution);
-        if (!rollbackSteps.IsEmpty && !InterruptedStepAnalyzer.HasStopped(step, evidence)) WithholdRollback(turn, execution, worker, pause);
-        else if (execution.Stop is { Pauses: false } stop) StartRequestedRollback(turn, stop.RollbackStep, workerLost: true);
-        else if (!rollbackSteps.IsEmpty) StartUnaskedRollback(turn, number, rollbackSteps, AfterRollback.Pause, reason);
+        if (!rollbackSteps.IsEmpty && !InterruptedStepAnalyzer.HasStopped(step, evidence)) WithholdRollback(execution, worker, pause);
+        else if (execution.Stop is { Pauses: false } stop) return turn.Rollbacks.StartRequested(stop.RollbackStep, workerLost: true);
+        else if (!rollbackSteps.IsEmpty) return turn.Rollbacks.StartUnrequested(number, rollbackSteps, AfterRollback.Pause, reason);
         else turn.EmitEvent(pause);
+        return Continuation.Wait;
     }
 
-    private static void PauseForUnknownRollbackOutcome(SessionTurn turn, Run execution, StepReason stepReason)
+    private void PauseForUnknownRollbackOutcome(Run execution, StepReason stepReason)
     {
         var number = execution.Key.Step;
         turn.EmitEvent(
             new RollbackCompleted { Step = number, Attempt = execution.Key.Attempt, Outcome = StepOutcome.Unknown, Reason = stepReason });
-        if (TryFinishCancellation(turn, execution)) return;
+        if (turn.Stops.TryFinishCancellation(execution)) return;
         turn.EmitEvent(new SessionPaused
         {
             To = SessionState.Paused,
@@ -127,7 +104,7 @@ internal static partial class SessionMachine
     };
 
     /// <summary>Pauses instead of rolling back, with a message that tells the operator what to check and how to continue.</summary>
-    private static void WithholdRollback(SessionTurn turn, Run execution, WorkerId worker, SessionPaused pause)
+    private void WithholdRollback(Run execution, WorkerId worker, SessionPaused pause)
     {
         var session = turn.Session;
         var step = session.Plan.Steps[execution.Key.Step - 1];
@@ -150,24 +127,14 @@ internal static partial class SessionMachine
     /// <summary>
     /// Returns whether the session is still in the pause that withheld this execution's rollback. Returns false once an operator has acted.
     /// </summary>
-    private static bool IsAwaitingStopConfirmation(Session session, RunKey lost) =>
+    public static bool IsAwaitingStopConfirmation(Session session, RunKey lost) =>
         session is { State: SessionState.Paused, RollbackIfStoppedBy: not null } && session.Cursor == lost.Step && !lost.IsRollback;
-
-    /// <summary>Describes what would happen if the worker of the running command were declared lost. Nothing is stored.</summary>
-    public static string DescribeWorkerLossEffect(Session session, DecisionContext context, WorkerLossEvidence evidence)
-    {
-        var turn = new SessionTurn(session, context);
-        HandleLostStepExecution(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost, evidence);
-        return turn.Session.Rollback is { Remaining: { IsEmpty: false } steps }
-            ? $"{session.Labels.Mention(steps)} will be rolled back"
-            : "the run will pause";
-    }
 
     /// <summary>
     /// Pauses for an operator when the worker's processes exited but the outcome of their remote work is unknown. That work may still be
     /// running, so a rollback or retry could race with it. A scheduled check has nothing to race with, and fails so that the next one runs.
     /// </summary>
-    private static void HandleUnknownOutcome(SessionTurn turn, int number, bool isStopRequested)
+    public void HandleUnknownOutcome(int number, bool isStopRequested)
     {
         var detail = WorkerLossMessages.FormatUnknownStepOutcome(turn.Session.Labels.Mention(number))
             + GuardRules.DescribePendingRevert(turn.Session.Plan.Steps[number - 1]);

@@ -1,14 +1,13 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Handles manual steps: the session pauses with a question, and the answer replaces a worker's result.</summary>
-internal static partial class SessionMachine
+/// <summary>Keeps the open question of a manual step. The session pauses, and the answer replaces a worker's result.</summary>
+internal sealed class QuestionTracker(SessionTurn turn)
 {
     /// <summary>
     /// Returns the question that the session is waiting on, or null if there is none. After a failure, the session waits for a directive
@@ -26,16 +25,21 @@ internal static partial class SessionMachine
                 : null;
     }
 
-    private static void PauseForAnswer(SessionTurn turn, PlannedStep step) =>
+    /// <summary>Returns the open question's deadline, or null if it has no timeout.</summary>
+    public static DateTimeOffset? GetAnswerDeadline(Session session) =>
+        FindOpenQuestion(session)?.Question.TimeoutSeconds is { } seconds ? session.PausedAt + TimeSpan.FromSeconds(seconds) : null;
+
+    public void PauseForAnswer(PlannedStep step) =>
         turn.EmitEvent(new SessionPaused
         {
             To = SessionState.Paused,
             Detail = $"{turn.Session.Labels.MentionWithName(step.Number)} needs an answer{FormatRespondent(step.Ask!)}"
         });
 
-    private static string FormatRespondent(StepQuestion question) => question.By is { } role ? " from " + role : "";
+    public static string FormatRespondent(StepQuestion question) => question.By is { } role ? " from " + role : "";
 
-    private static SessionDecision HandleAnswer(SessionTurn turn, AnswerStep command)
+    /// <summary>Returns a refusal unless the answer is for the open question, and its sender may give it.</summary>
+    public SessionDecision? RefuseAnswer(AnswerStep command)
     {
         var session = turn.Session;
         var notFound = SessionTurn.RefuseIfStepNotFound(session, command.StepNumber);
@@ -52,20 +56,10 @@ internal static partial class SessionMachine
         if (command.CouldNot is null && !open.IsRollback && FindPreapprovedDependentStep(session, command.StepNumber, command.Actor) is { } approved)
             return SessionTurn.CreateRefusal(ApiError.SelfApproval,
                 $"you approved step {approved}, which depends on this answer, so another person must answer");
-        Refusal? refusal = null;
-        var outputs = command.CouldNot is null
-            ? ManualStepAnswerValidator.ValidateAnswer(open.Question, command.Answer, command.Values, out refusal)
-            : null;
-        if (refusal is not null) return new SessionDecision.Refused(refusal);
-
-        var detail = string.Join(
-            ": ", new[] { outputs is [var answer, ..] ? answer.Value : "marked as failed", command.CouldNot ?? command.Notes }.OfType<string>());
-        turn.EmitEvent(new SessionDirective { Directive = "answer", Reason = detail });
-        CompleteQuestion(turn, open, outputs, StepReason.Rejected, detail);
-        return turn.ToAcceptedDecision();
+        return null;
     }
 
-    private static SessionDecision RefuseStaleAnswer(Session session, AnswerStep command)
+    public static SessionDecision RefuseStaleAnswer(Session session, AnswerStep command)
     {
         var step = session.Steps.ElementAtOrDefault(command.StepNumber - 1);
         var answeredByText = step is { State: not StepState.Pending, AnsweredBy: [var respondent] } && respondent != "system"
@@ -81,9 +75,13 @@ internal static partial class SessionMachine
         return SessionTurn.CreateRefusal(ApiError.NoQuestion, $"{closed}, so your answer was not recorded{current}");
     }
 
+    public static SessionDecision RefuseWhileOpen(OpenQuestion open) => SessionTurn.CreateRefusal(
+        ApiError.QuestionOpen,
+        $"{(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number} is waiting for an answer: answer it or mark it as failed");
+
     /// <summary>Completes the manual step or rollback with its answer, or fails it if <paramref name="answerValues"/> is null.</summary>
-    private static void CompleteQuestion(
-        SessionTurn turn, OpenQuestion open, ImmutableArray<NamedValue>? answerValues, StepReason reason, string detail)
+    public Continuation Complete(
+        OpenQuestion open, ImmutableArray<NamedValue>? answerValues, StepReason reason, string detail)
     {
         var number = open.Step.Number;
         turn.EmitEvent(new SessionResumed
@@ -93,45 +91,17 @@ internal static partial class SessionMachine
             NextStep = open.IsRollback ? turn.Session.Cursor : number,
         });
         if (open.IsRollback)
+            return turn.Rollbacks.CompleteManual(number, answerValues is null ? reason : null, detail);
+        var attempt = turn.Session.Steps[number - 1].Attempt;
+        if (answerValues is { } outputs)
         {
-            CompleteManualRollback(turn, number, answerValues is null ? reason : null, detail);
+            turn.EmitEvent(
+                new StepCompleted { Step = number, Attempt = attempt, Outcome = StepOutcome.Succeeded, Outputs = outputs, Detail = detail });
+            return Continuation.Resume;
         }
-        else if (answerValues is { } outputs)
-        {
-            turn.EmitEvent(new StepCompleted
-            {
-                Step = number,
-                Attempt = turn.Session.Steps[number - 1].Attempt,
-                Outcome = StepOutcome.Succeeded,
-                Outputs = outputs,
-                Detail = detail,
-            });
-            AdvanceOrQueueForWorker(turn);
-        }
-        else
-        {
-            turn.EmitEvent(new StepFailed
-            {
-                Step = number,
-                Attempt = turn.Session.Steps[number - 1].Attempt,
-                Outcome = StepOutcome.NotRun,
-                Reason = reason,
-                Detail = detail,
-            });
-            HandleStepFailure(turn, number, SessionReason.StepFailed);
-        }
-    }
 
-    /// <summary>Returns the open question's deadline, or null if it has no timeout.</summary>
-    private static DateTimeOffset? GetAnswerDeadline(Session session) =>
-        FindOpenQuestion(session)?.Question.TimeoutSeconds is { } seconds ? session.PausedAt + TimeSpan.FromSeconds(seconds) : null;
-
-    private static SessionDecision CheckQuestionTimeout(SessionTurn turn)
-    {
-        if (GetAnswerDeadline(turn.Session) is not { } deadline || deadline > turn.Now)
-            return SessionTurn.CreateNoOp("not_due");
-        CompleteQuestion(turn, FindOpenQuestion(turn.Session)!, null, StepReason.Timeout, "timed out waiting for an answer");
-        return turn.ToAcceptedDecision();
+        turn.EmitEvent(new StepFailed { Step = number, Attempt = attempt, Outcome = StepOutcome.NotRun, Reason = reason, Detail = detail });
+        return turn.Failures.HandleStepFailure(number, SessionReason.StepFailed);
     }
 
     /// <summary>
@@ -145,20 +115,6 @@ internal static partial class SessionMachine
             .SelectMany(a => a.Request.StepNumbers.Where(n =>
                 n > question && session.Steps[n - 1] is { IsAhead: true } pending && a.Request.CoversAttempt(n, pending.Attempt)));
         return AnswerDependencyAnalyzer.FindDependentStep(session.Plan, new HashSet<int> { question }, approved)?.Step;
-    }
-
-    /// <summary>
-    /// Acquires a worker before opening the next gate, so that approval is never requested for a step that cannot run. Manual steps need no
-    /// worker.
-    /// </summary>
-    private static void AdvanceOrQueueForWorker(SessionTurn turn)
-    {
-        var next = turn.Session.GetNextStepNumber();
-        var needsWorker = next <= turn.Session.Steps.Length && turn.Session.Plan.Steps[next - 1].Ask is null;
-        if (turn.Session.Placement.Kind == PlacementKind.None && needsWorker && turn.Session.Plan.RequestedGrant is null)
-            turn.Placement.QueueForWorker();
-        else
-            AdvanceSession(turn, ignoreRetryDelay: true);
     }
 }
 

@@ -6,16 +6,17 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-internal static partial class SessionMachine
+/// <summary>Keeps a run's <see cref="Session.Rollback"/>, and dispatches its commands in order.</summary>
+internal sealed class RollbackTracker(SessionTurn turn)
 {
     /// <summary>Starts a rollback. If a worker is ready, the first rollback command is dispatched in the same turn.</summary>
     /// <param name="passesBarrier">Whether an operator has chosen to go past the irreversible changes.</param>
-    private static void StartRollback(
-        SessionTurn turn, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause, string? acceptedConflictId = null,
+    public Continuation Start(
+        ImmutableArray<int> steps, AfterRollback then, SessionReason? cause, string? acceptedConflictId = null,
         bool passesBarrier = false, ImmutableArray<KeptChanges>? kept = null)
     {
         turn.Approvals.VoidOpen();
-        if (turn.Takeovers.TryPauseWithoutLocks(cause)) return;
+        if (turn.Takeovers.TryPauseWithoutLocks(cause)) return Continuation.Wait;
         if (!passesBarrier && RollbackBarrier.Find(turn.Session, steps) is { } barrier)
         {
             steps = barrier.Allowed;
@@ -23,25 +24,59 @@ internal static partial class SessionMachine
             cause = cause is null or SessionReason.RollbackFailed ? SessionReason.RolledBack : cause;
         }
 
-        AdvanceRollback(turn, new(steps, then, cause) { AcceptedConflictId = acceptedConflictId, Kept = kept ?? [] });
+        return Advance(new(steps, then, cause) { AcceptedConflictId = acceptedConflictId, Kept = kept ?? [] });
+    }
+
+    /// <summary>Starts the rollback that an operator requested, now that no command is running.</summary>
+    public Continuation StartRequested(int? onlyStep, bool workerLost, string? acceptedConflictId = null)
+    {
+        var session = turn.Session;
+        if (session.Cleanup is not null)
+            return turn.Cleanups.ContinueAfterStop(workerLost);
+
+        var rollbackSteps = onlyStep is { } number
+            ? RollbackStepSelector.CanRollBack(session, number) ? [number] : []
+            : RollbackStepSelector.SelectAllSteps(session);
+        var then = workerLost || onlyStep is not null ? AfterRollback.Pause : AfterRollback.Fail;
+        var cause = workerLost ? SessionReason.WorkerLost : SessionReason.RolledBack;
+        var passesBarrier = onlyStep is not null || IsPausedAtBarrier(session);
+        if (!rollbackSteps.IsEmpty)
+            return Start(rollbackSteps, then, cause, acceptedConflictId, passesBarrier);
+        var detail = workerLost
+            ? "the worker was lost; no rollback is defined for the steps that may have run"
+            : "stopped; no rollback is defined for the steps that ran";
+        turn.EmitStop(SessionState.Paused, workerLost ? SessionReason.WorkerLost : null, detail);
+        return Continuation.Wait;
+    }
+
+    /// <summary>Starts a rollback that no operator has requested, without the changes that only a person may reverse.</summary>
+    public Continuation StartUnrequested(int failedStep, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause)
+    {
+        var kept = HealthRules.ListKept(turn.Session, failedStep);
+        var releases = ReleaseRules.ListReached(turn.Session, failedStep);
+        var remaining = ReleaseRules.RemoveKept(turn.Session.Plan, HealthRules.RemoveKept(turn.Session, steps, kept), releases);
+        if ((kept.IsEmpty && releases.Count == 0) || !remaining.IsEmpty)
+            return Start(remaining, then, cause, kept: kept);
+
+        var staying = HealthRules.FormatKept(kept) + ReleaseRules.FormatKept(turn.Session, releases);
+        var detail = RunOutage.AddToDetail(turn.Session, RollbackSummaryFormatter.FormatFailure(turn.Session) + staying);
+        var fails = then == AfterRollback.Fail && !UnattendedRunRules.HasUnknownOutcome(turn.Session);
+        return turn.Cleanups.StopRun(fails ? SessionState.Failed : SessionState.Paused, cause, detail);
     }
 
     /// <summary>Returns whether the operator is shown what a further rollback would remove.</summary>
-    private static bool IsPausedAtBarrier(Session session) =>
+    public static bool IsPausedAtBarrier(Session session) =>
         session.State == SessionState.Paused && RollbackBarrier.Find(session) is { IsReached: true };
 
-    private static void AdvanceRollback(SessionTurn turn, RollbackProgress progress)
+    private Continuation Advance(RollbackProgress progress)
     {
         if (progress.Remaining.IsEmpty)
-        {
-            EndRollback(turn, progress);
-            return;
-        }
+            return End(progress);
 
         var number = progress.Remaining[0];
         var question = turn.Session.Plan.Steps[number - 1].Rollback!.Ask;
         var ready = question is null && turn.Session.Placement.Ready;
-        var allowed = ready && TryDispatchRollback(turn, number);
+        var allowed = ready && TryDispatchRollback(number);
         turn.EmitEvent(new RollbackStarted
         {
             Step = number,
@@ -54,36 +89,37 @@ internal static partial class SessionMachine
             AcceptedConflictId = progress.AcceptedConflictId,
             Kept = progress.Kept.IsEmpty ? default : progress.Kept,
         });
-        if (question is not null) PauseForManualRollback(turn, number, question);
+        if (question is not null) PauseForManualRollback(number, question);
         else if (!ready) turn.Placement.QueueForWorker();
-        else if (!allowed) DenyRollback(turn, number);
+        else if (!allowed) DenyRollback(number);
+        return Continuation.Wait;
     }
 
     /// <summary>Runs the cleanups if the rollback fails the run, or has stopped at an irreversible change.</summary>
-    private static void EndRollback(SessionTurn turn, RollbackProgress progress)
+    private Continuation End(RollbackProgress progress)
     {
         if (progress.Then == AfterRollback.Fail)
-            StopAfterCleanup(turn, SessionState.Failed, SessionReason.RolledBack, RollbackSummaryFormatter.FormatSummary(turn));
-        else if (progress.Cause != SessionReason.WorkerLost && RollbackBarrier.Find(turn.Session) is { IsReached: true })
-            StopAfterCleanup(turn, SessionState.Paused, progress.Cause, RollbackSummaryFormatter.FormatPause(turn));
-        else
-            turn.EmitEvent(CreateStopEvent(SessionState.Paused, progress.Cause, RollbackSummaryFormatter.FormatPause(turn)));
+            return turn.Cleanups.StopRun(SessionState.Failed, SessionReason.RolledBack, RollbackSummaryFormatter.FormatSummary(turn));
+        if (progress.Cause != SessionReason.WorkerLost && RollbackBarrier.Find(turn.Session) is { IsReached: true })
+            return turn.Cleanups.StopRun(SessionState.Paused, progress.Cause, RollbackSummaryFormatter.FormatPause(turn));
+        turn.EmitStop(SessionState.Paused, progress.Cause, RollbackSummaryFormatter.FormatPause(turn));
+        return Continuation.Wait;
     }
 
     /// <summary>
     /// Pauses until a person rolls back a manual step. The pause has a reason, which distinguishes it from a question of the next step.
     /// </summary>
-    private static void PauseForManualRollback(SessionTurn turn, int number, StepQuestion question) => turn.EmitEvent(new SessionPaused
+    private void PauseForManualRollback(int number, StepQuestion question) => turn.EmitEvent(new SessionPaused
     {
         Step = number,
         To = SessionState.Paused,
         Reason = turn.Session.Rollback!.Cause ?? SessionReason.RolledBack,
         IsRollback = true,
-        Detail = $"the rollback of {turn.Session.Labels.MentionWithName(number)} needs an answer{FormatRespondent(question)}",
+        Detail = $"the rollback of {turn.Session.Labels.MentionWithName(number)} needs an answer{QuestionTracker.FormatRespondent(question)}",
     });
 
     /// <summary>Completes a manual rollback. A non-null <paramref name="reason"/> means that the step was not rolled back.</summary>
-    private static void CompleteManualRollback(SessionTurn turn, int number, StepReason? reason, string detail)
+    public Continuation CompleteManual(int number, StepReason? reason, string detail)
     {
         var progress = turn.Session.Rollback!;
         turn.EmitEvent(new RollbackCompleted
@@ -95,31 +131,27 @@ internal static partial class SessionMachine
             Detail = detail,
         });
         if (reason is null)
-            AdvanceRollback(turn, progress with { Remaining = turn.Session.Rollback!.Remaining });
-        else
-            turn.EmitEvent(new SessionPaused
-            {
-                To = SessionState.Paused,
-                Reason = SessionReason.RollbackFailed,
-                Detail = $"{turn.Session.Labels.Mention(number)} was not rolled back: {detail}",
-            });
+            return Advance(progress with { Remaining = turn.Session.Rollback!.Remaining });
+        var pauseDetail = $"{turn.Session.Labels.Mention(number)} was not rolled back: {detail}";
+        turn.EmitStop(SessionState.Paused, SessionReason.RollbackFailed, pauseDetail);
+        return Continuation.Wait;
     }
 
     /// <summary>Dispatches the pending rollback command after a worker becomes ready.</summary>
-    private static void ResumeRollbackOnWorker(SessionTurn turn)
+    public void ResumeOnWorker()
     {
         var number = turn.Session.Rollback!.Remaining[0];
-        if (!TryDispatchRollback(turn, number)) DenyRollback(turn, number);
+        if (!TryDispatchRollback(number)) DenyRollback(number);
     }
 
     /// <summary>
     /// Records the policy decision for a rollback command and dispatches it if allowed. A rollback without a decision is denied.
     /// </summary>
-    private static bool TryDispatchRollback(SessionTurn turn, int number)
+    private bool TryDispatchRollback(int number)
     {
         var session = turn.Session;
         var step = session.Plan.Steps[number - 1];
-        var decision = FindLateRollbackDenial(turn, number) ?? step.RollbackDecision;
+        var decision = FindLateRollbackDenial(number) ?? step.RollbackDecision;
         var allowed = decision is { Verdict: not Verdict.Deny } && step.RollbackDigest is not null;
         turn.EmitEvent(new PolicyDecided
         {
@@ -140,7 +172,7 @@ internal static partial class SessionMachine
     }
 
     /// <summary>Returns a denial for a rollback that the plan allows, if the policy or inventory has changed or an output is missing.</summary>
-    private static PolicyDecision? FindLateRollbackDenial(SessionTurn turn, int number)
+    private PolicyDecision? FindLateRollbackDenial(int number)
     {
         var step = turn.Session.Plan.Steps[number - 1];
         if (step.RollbackDecision is { } decision && ShellStateFold.ValidateRollbackState(turn.Session, step) is { } problem)
@@ -151,7 +183,7 @@ internal static partial class SessionMachine
             : null;
     }
 
-    private static void DenyRollback(SessionTurn turn, int number)
+    private void DenyRollback(int number)
     {
         turn.EmitEvent(
             new RollbackCompleted
@@ -160,7 +192,7 @@ internal static partial class SessionMachine
                 Attempt = turn.Session.Steps[number - 1].RollbackAttempt + 1,
                 Outcome = StepOutcome.NotRun,
                 Reason = StepReason.PolicyDenied,
-                Detail = (FindLateRollbackDenial(turn, number) ?? turn.Session.Plan.Steps[number - 1].RollbackDecision)?.Reason
+                Detail = (FindLateRollbackDenial(number) ?? turn.Session.Plan.Steps[number - 1].RollbackDecision)?.Reason
                     ?? "this rollback has not been evaluated against the policy",
             }
         );
@@ -174,7 +206,7 @@ internal static partial class SessionMachine
         );
     }
 
-    private static void HandleRollbackResult(SessionTurn turn, StepResultFrame frame, StepExecutionVerdict verdict)
+    public Continuation HandleResult(StepResultFrame frame, StepExecutionVerdict verdict)
     {
         var number = frame.StepNumber;
         var progress = turn.Session.Rollback!;
@@ -196,21 +228,15 @@ internal static partial class SessionMachine
                 HasCheckPassed = frame.HasCheckPassed,
             }
         );
-        if (TryFinishCancellation(turn, execution))
-            return;
+        if (turn.Stops.TryFinishCancellation(execution))
+            return Continuation.Wait;
         if (verdict.Outcome == StepOutcome.Succeeded)
-            AdvanceRollback(turn, progress with { Remaining = turn.Session.Rollback!.Remaining });
-        else
-            turn.EmitEvent(
-                new SessionPaused
-                {
-                    To = SessionState.Paused,
-                    Reason = SessionReason.RollbackFailed,
-                    Detail = verdict.Outcome == StepOutcome.Unknown
-                        ? WorkerLossMessages.FormatUnknownRollbackOutcome(turn.Session.Labels.Mention(number))
-                        : $"the rollback of {turn.Session.Labels.Mention(number)} failed{FormatAutomaticRollbackFailure(turn.Session, frame)}",
-                }
-            );
+            return Advance(progress with { Remaining = turn.Session.Rollback!.Remaining });
+        var detail = verdict.Outcome == StepOutcome.Unknown
+            ? WorkerLossMessages.FormatUnknownRollbackOutcome(turn.Session.Labels.Mention(number))
+            : $"the rollback of {turn.Session.Labels.Mention(number)} failed{FormatAutomaticRollbackFailure(turn.Session, frame)}";
+        turn.EmitStop(SessionState.Paused, SessionReason.RollbackFailed, detail);
+        return Continuation.Wait;
     }
 
     /// <summary>An automatic rollback has no command whose exit code explains the failure, so the pause states the worker's reason.</summary>

@@ -4,12 +4,12 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Inspects changes before their approval is requested (ADR 47).</summary>
-internal static partial class SessionMachine
+/// <summary>Keeps the inspections of a run's changes, which precede their approval (ADR 47).</summary>
+internal sealed class InspectionTracker(SessionTurn turn)
 {
     /// <summary>Returns true if the gate must wait for the inspection of one of its steps.</summary>
     /// <param name="grantedStep">The read that a grant would approve. No other read is searched for credentials on a host.</param>
-    private static bool TryStartInspection(SessionTurn turn, PlannedGate gate, int? grantedStep)
+    public bool TryStart(PlannedGate gate, int? grantedStep)
     {
         if (gate.Automatic)
             return false;
@@ -27,7 +27,7 @@ internal static partial class SessionMachine
             return true;
         }
 
-        var started = CreateInspectionStarted(turn, progress.Number);
+        var started = CreateInspectionStarted(progress.Number);
         var timeout = session.Plan.Steps[progress.Number - 1].Cluster is null ? StepEstimate.Timeout : StepEstimate.ClusterTimeout;
         if (progress.Estimate is not null)
             started = started with { ResultBy = turn.Now + timeout + turn.Options.ResultGracePeriod };
@@ -35,9 +35,18 @@ internal static partial class SessionMachine
         return true;
     }
 
+    /// <summary>Returns true if the next step must wait until a preview has been repeated.</summary>
+    public bool TryStartRecheck(int next)
+    {
+        if (RecheckRules.FindDue(turn.Session, next) is not { } due)
+            return false;
+        turn.EmitEvent(CreateInspectionStarted(due.Step) with { Recheck = due.Kind, WaitingStep = next });
+        return true;
+    }
+
     private static bool PrecedesApproval(PlannedStep step) => !step.Inspection!.IsOnlyForGrant || step.Copy is { RefusedPaths: not null };
 
-    private static InspectionStarted CreateInspectionStarted(SessionTurn turn, int number)
+    private InspectionStarted CreateInspectionStarted(int number)
     {
         var session = turn.Session;
         var progress = session.Steps[number - 1];
@@ -53,16 +62,9 @@ internal static partial class SessionMachine
         };
     }
 
-    private static SessionDecision HandleInspectionResult(SessionTurn turn, StepResultFrame frame)
+    public Continuation HandleResult(StepResultFrame frame)
     {
         var run = turn.Session.Run!;
-        // A worker that has restarted sends its hosts with the result, and has lost the report.
-        if (frame.Reason == StepReason.WorkerLost || !frame.Hosts.IsDefaultOrEmpty)
-        {
-            HandleLostStepExecution(turn, "restarted", StepReason.WorkerLost, SessionReason.WorkerLost, WorkerLossEvidence.Gone);
-            return turn.ToAcceptedDecision(frame.LastStreamSeq);
-        }
-
         var recheck = RecheckRules.FindRunning(turn.Session.Steps[frame.StepNumber - 1]);
         var isEstimate = PreviewFold.FindRunningEstimate(turn.Session) is not null;
         var canBind = PreviewFold.BindsSingleTarget(turn.Session.Plan.Steps[frame.StepNumber - 1]);
@@ -89,17 +91,13 @@ internal static partial class SessionMachine
         }
 
         if (run.Stop is { Pauses: false } stop)
-            StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);
-        else if (!wasStopped && recheck is not null)
-            HandleRecheckResult(turn, turn.Session.Plan.Steps[frame.StepNumber - 1], recheck);
-        else if (!wasStopped && isRefusal)
-            FailInspectedStep(turn, frame);
-        else
-            AdvanceSession(turn);
-        return turn.ToAcceptedDecision(frame.LastStreamSeq);
+            return turn.Rollbacks.StartRequested(stop.RollbackStep, workerLost: false);
+        if (!wasStopped && recheck is not null)
+            return turn.Drift.HandleRecheckResult(turn.Session.Plan.Steps[frame.StepNumber - 1], recheck);
+        return !wasStopped && isRefusal ? FailInspectedStep(frame) : Continuation.Advance;
     }
 
-    private static void FailInspectedStep(SessionTurn turn, StepResultFrame frame)
+    private Continuation FailInspectedStep(StepResultFrame frame)
     {
         turn.EmitEvent(new StepFailed
         {
@@ -109,36 +107,27 @@ internal static partial class SessionMachine
             Reason = frame.Reason!.Value,
             Detail = frame.Detail,
         });
-        ApplyFailurePolicy(turn, turn.Session.Plan.Steps[frame.StepNumber - 1], SessionReason.StepFailed);
+        return turn.Failures.ApplyPolicy(turn.Session.Plan.Steps[frame.StepNumber - 1], SessionReason.StepFailed);
     }
 
     /// <summary>Gives up a running inspection, which has changed nothing.</summary>
-    private static void AbandonInspection(SessionTurn turn)
+    public void Abandon()
     {
         if (turn.Session.Run is { IsInspection: true } run)
             turn.EmitEvent(new InspectionEnded { Step = run.Key.Step, Outcome = StepOutcome.Unknown });
     }
 
-    private static void HandleLostInspection(SessionTurn turn, SessionReason reason)
+    public Continuation HandleLoss(SessionReason reason)
     {
         if (turn.Session.Run is { Stop: null } run && PreviewFold.FindRunningEstimate(turn.Session) is not null)
         {
             turn.EmitEvent(new InspectionEnded { Step = run.Key.Step, Outcome = StepOutcome.Failed, Detail = "the worker was lost" });
-            AdvanceSession(turn);
-            return;
+            return Continuation.Advance;
         }
 
-        AbandonInspection(turn);
+        Abandon();
         var detail = "the worker was lost during the preview, which changes nothing. Resume the run to repeat it";
         turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = detail });
-    }
-
-    /// <summary>Asks again for a step that was approved with an undo, which its target has since found impossible.</summary>
-    private static bool TryAskWithoutUndo(SessionTurn turn, int number)
-    {
-        if (!RefusedUndoRules.WasHeldBack(turn.Session, turn.Session.Plan.Steps[number - 1]))
-            return false;
-        AskAgain(turn, number);
-        return true;
+        return Continuation.Wait;
     }
 }
