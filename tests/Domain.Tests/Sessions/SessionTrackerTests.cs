@@ -2,6 +2,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
@@ -113,6 +114,68 @@ public sealed class SessionTrackerTests
 
         turn.Credentials.HandleLease(WorkerA, lease with { Revoked = true });
         turn.Session.OpenLeases.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Failures_StepHasRetries_ScheduleOneAndLeaveItsStartToTheMachine()
+    {
+        var turn = CreateTurnAfterFailure(new SessionScenario(Steps(1, step => step with { MaxRetries = 1 })).AssignWorker());
+
+        turn.Failures.HandleStepFailure(1, SessionReason.StepFailed).ShouldBe(Continuation.Advance);
+
+        turn.Session.Steps[0].Attempt.ShouldBe(2);
+        turn.Session.Run.ShouldBeNull();
+    }
+
+    [Fact]
+    public void Rollbacks_Results_DispatchTheStepsInOrderAndFailTheRun()
+    {
+        var scenario = new SessionScenario(Steps(2, WithRollback)).AssignWorker().SucceedStep();
+        var turn = CreateTurnAfterFailure(scenario);
+
+        turn.Rollbacks.Start([2, 1], AfterRollback.Fail, SessionReason.StepFailed).ShouldBe(Continuation.Wait);
+
+        foreach (var number in new[] { 2, 1 })
+        {
+            turn.Session.IsAttemptRunning(number, attempt: 1, isRollback: true).ShouldBeTrue();
+            var result = scenario.CreateResult() with { StepNumber = number, IsRollback = true };
+            turn.Rollbacks.HandleResult(result, new(StepOutcome.Succeeded, null)).ShouldBe(Continuation.Wait);
+        }
+
+        turn.Session.Reason.ShouldBe(SessionReason.RolledBack);
+    }
+
+    [Fact]
+    public void Cleanups_OneIsDue_PostponeTheEndUntilTheyFinish()
+    {
+        var plan = Plan(Step(1, AsChange), Step(2, step => AsChange(step) with { IsCleanup = true }));
+        var turn = CreateTurnAfterFailure(new SessionScenario(plan).AssignWorker());
+
+        turn.Cleanups.StopRun(SessionState.Failed, SessionReason.StepFailed, "step 1 failed").ShouldBe(Continuation.Resume);
+        turn.Session.Ended.ShouldBeFalse();
+
+        turn.Cleanups.Finish(turn.Session.Cleanup.ShouldNotBeNull().Started);
+        turn.Session.State.ShouldBe(SessionState.Failed);
+    }
+
+    [Fact]
+    public void Questions_Answered_CompleteTheStepWithoutSeekingAWorker()
+    {
+        var turn = CreateTurn(new SessionScenario(Plan(Step(1, AsManualStep), Step(2))));
+        var open = QuestionTracker.FindOpenQuestion(turn.Session).ShouldNotBeNull();
+
+        turn.Questions.Complete(open, ImmutableArray<NamedValue>.Empty, StepReason.Rejected, "done").ShouldBe(Continuation.Resume);
+
+        turn.Session.Steps[0].State.ShouldBe(StepState.Succeeded);
+        turn.Session.Placement.Kind.ShouldBe(PlacementKind.None);
+    }
+
+    private static SessionTurn CreateTurnAfterFailure(SessionScenario scenario)
+    {
+        var turn = CreateTurn(scenario);
+        var step = turn.Session.Run!.Key.Step;
+        turn.EmitEvent(new StepFailed { Step = step, Attempt = 1, Outcome = StepOutcome.Failed, Reason = StepReason.ExitCode, ExitCode = 1 });
+        return turn;
     }
 
     private static SessionTurn CreateTurn(SessionScenario scenario) => new(scenario.Current, new(TestSessionId, T0, "system", Options, null));
