@@ -51,6 +51,20 @@ public sealed class SessionStarter(
         return await CreateSessionAsync(startRequest, planned, breakGlassId, cancellationToken);
     }
 
+    /// <summary>Cancels the paused run that an undo reverses, because that run holds the ticket and the locks.</summary>
+    private async Task<Refusal?> CancelUndoneRunAsync(SessionStartRequest startRequest)
+    {
+        if (startRequest.Request.Undo?.PausedRun is not { } paused) return null;
+        var command = new CancelSession("its undo was requested")
+        {
+            Actor = startRequest.Request.Actor,
+            PauseEventId = paused.PauseEventId,
+            TraceId = startRequest.TraceId,
+            WantsBriefReply = true,
+        };
+        return (await grains.GetGrain<IExecutionSession>(paused.Id.Value).ExecuteCommandAsync(command)).Refusal;
+    }
+
     private async Task<SessionStartResult> CreateSessionAsync(
         SessionStartRequest startRequest, PlanReply planned, string? breakGlassId, CancellationToken cancellationToken)
     {
@@ -59,6 +73,12 @@ public sealed class SessionStarter(
         var storedScripts = scripts is null ? default : await scripts.ReadAsync(tenant, planned.Plan!, cancellationToken);
         var (reservationId, budgetRefusal) = await accounts.ReserveStartBudgetAsync(request.Actor, planned.Plan!);
         if (budgetRefusal is not null) return new() { Refusal = budgetRefusal };
+        if (await CancelUndoneRunAsync(startRequest) is { } cancelRefusal)
+        {
+            if (reservationId is { } unused) await accounts.ReleaseStartBudgetAsync(tenant, unused);
+            return new() { Refusal = cancelRefusal };
+        }
+
         var useWorkers = await IsOrchestrationEnabledAsync(tenant);
         var id = await ids.GetNextIdAsync(cancellationToken);
         var emergency = await DeclareEmergencyAsync(startRequest, planned, id);
@@ -90,12 +110,8 @@ public sealed class SessionStarter(
             return new() { ExistingSessionId = await GetExistingSessionIdAsync(tenant, startRequest.Idempotency!, cancellationToken) };
         if (reply.Refusal is not null) return new() { Refusal = reply.Refusal };
         var view = reply.View ?? throw new InvalidOperationException($"creating run {id} returned neither a result nor an error");
-        return new()
-        {
-            View = useWorkers && !await IsOrchestrationEnabledAsync(tenant)
-                ? await CancelAfterBackoutAsync(view, startRequest.TraceId)
-                : view
-        };
+        var isBackedOut = useWorkers && !await IsOrchestrationEnabledAsync(tenant);
+        return new() { View = isBackedOut ? await CancelAfterBackoutAsync(view, startRequest.TraceId) : view };
     }
 
     /// <summary>

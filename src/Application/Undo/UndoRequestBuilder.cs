@@ -15,7 +15,7 @@ public sealed class UndoRequestBuilder(
 {
     internal const int MaxListedChanges = 1000;
 
-    /// <summary>Selects the changes of one run. Returns null if the run does not exist.</summary>
+    /// <summary>Selects the changes of one finished or paused run. Returns null if the run does not exist.</summary>
     /// <param name="ticket">The new run's ticket, or null for that of the finished run.</param>
     public async Task<UndoSelection?> SelectRunAsync(Actor actor, SessionId id, string? ticket, CancellationToken cancellationToken)
     {
@@ -30,6 +30,8 @@ public sealed class UndoRequestBuilder(
             return UndoSelection.Refuse(ApiError.NothingToUndo, problem);
         if (finder.ActiveUndo is { } active)
             return UndoSelection.RefuseAsBusy(active);
+        if (!run.Ended && await CheckCancellationAsync(actor, run, cancellationToken) is { } denial)
+            return new(null, denial);
 
         var undone = changes[true].ToList();
         var kept = KeptObjectSelector.Apply(undone, selectionIds: null);
@@ -44,7 +46,8 @@ public sealed class UndoRequestBuilder(
         var staying = changes[false].Select(change => change.ToRemaining(revivals.FindProblem(change) ?? ExplainRemaining(change)));
         var selection = await BuildAsync(actor, undone, [run], staying.Concat(kept), leftOut: [], revivals, cancellationToken);
         var steps = selection.Remaining.Except(kept).Where(change => change.SessionId == id).Select(change => change.StepNumber);
-        var request = selection.Request! with { Undo = selection.Request.Undo! with { RemainingSteps = [.. steps] } };
+        var paused = run.Ended ? null : new PausedRun(id, run.PausedSeq);
+        var request = selection.Request! with { Undo = selection.Request.Undo! with { RemainingSteps = [.. steps], PausedRun = paused } };
         return selection with { Request = ticket is null ? request : request with { TicketId = ticket, IsTicketGenerated = false } };
     }
 
@@ -80,6 +83,12 @@ public sealed class UndoRequestBuilder(
             Remaining = [.. remaining.Take(MaxListedChanges)],
             WarnedRuns = later.Count <= UndoWarningFormatter.MaxNamedChanges ? [.. later.Select(change => change.Run.Id)] : [],
         };
+    }
+
+    private async Task<Refusal?> CheckCancellationAsync(Actor actor, Session run, CancellationToken cancellationToken)
+    {
+        var permissions = await access.LoadAsync(actor.Tenant, [run.Id], cancellationToken);
+        return permissions.CheckControl(actor, run.Id) ?? accounts.CheckScope(actor, run.Plan.RunbookId, run.Plan.Environment);
     }
 
     private static PlanRequest CreateRequest(Actor actor, Session newest, UndoOutline outline, UndoableChanges undo)
@@ -118,8 +127,10 @@ public sealed class UndoRequestBuilder(
         var latest = finder.ListChanges(run).FirstOrDefault();
         if (!run.Ended && latest is null)
             return $"Run {run.Id} has not finished, and has nothing to undo yet. To stop it, cancel it.";
-        if (!run.Ended)
-            return $"Run {run.Id} has not finished. Roll it back instead.";
+        if (!run.Ended && run.State != SessionState.Paused)
+            return $"Run {run.Id} has not finished. Roll it back instead, or pause it and undo again.";
+        if (!run.Ended && PausedRunUndoRules.FindObstacle(run) is { } obstacle)
+            return obstacle;
         if (!hasChanges && finder.FindCompletingUndo(run) is { } undo)
             return $"Run {undo} has already undone run {run.Id}.";
         if (!hasChanges && latest is not null)

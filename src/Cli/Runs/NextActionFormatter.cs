@@ -20,12 +20,14 @@ internal static class NextActionFormatter
                 Command: $"rollback {id} --restore-anyway {d.ConflictId}",
                 Effect: $"overwrite the changes shown by '{CliExecutable.Name} run logs {id} --step {d.ConflictStep}'")))
             .Select(choice => $"  {CliExecutable.Name} run {choice.Command} -r REASON  # {choice.Effect}").ToList();
+        if (session.UndoableUntil is not null && session.Directives.All(d => d.Directive != "rollback"))
+            choices.Add($"  {CliExecutable.Name} run undo   {id} -r REASON  # end the run, and request the undo of its changes");
         if (session.TakeoverWarning.Length > 0) choices.Add("warning: " + session.TakeoverWarning);
         return choices.Count == 0 ? [] : ["to continue, run one of:", .. choices];
     }
 
     /// <summary>Returns the command that undoes a finished run, or null if the run left no automatic changes in place.</summary>
-    internal static string? FormatUndoHint(SessionView session) => session.UndoableUntil is { } expiry
+    internal static string? FormatUndoHint(SessionView session) => session is { State: not "paused", UndoableUntil: { } expiry }
         ? string.Create(
             CultureInfo.InvariantCulture, $"to undo it before {expiry.UtcDateTime:yyyy-MM-dd}: {CliExecutable.Name} run undo {session.SessionId}")
         : null;

@@ -8,8 +8,8 @@ namespace Cavra.Actors.Cli.Runs;
 /// <summary>Implements <c>cavra run undo</c>.</summary>
 internal static class RunUndoCommand
 {
-    private const string Description = "Undo the changes of a finished run or a ticket\n"
-        + "A new run shows what it would restore and which written rollbacks it would run, and waits for approval.";
+    private const string Description = "Undo the changes of a run or a ticket\n"
+        + "A new run shows what it would restore and which written rollbacks it would run, and waits for approval. A paused run is cancelled first.";
 
     internal static Command Create(CliContext context)
     {

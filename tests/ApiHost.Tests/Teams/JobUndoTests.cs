@@ -87,6 +87,31 @@ public sealed class JobUndoTests(ApiFixture fixture)
         }
     }
 
+    [Fact]
+    public async Task UndoRun_IsPaused_CancelsItAndStartsTheUndoOnce()
+    {
+        await using var site = await GrantScenario.CreateAsync(fixture.CreateTenant(), TwoTeams.Entries);
+        var (member, hosts) = (site.Teams.Member, (string[])["pay-1"]);
+        var then = new[] { new { command = "touch /srv/next", hosts, rollback = "rm /srv/next" } };
+        var run = await site.StartRequestAsync(new { command = "touch /srv/flag", hosts, ticket_id = Ticket, rollback = "rm /srv/flag", then });
+        await TwoTeams.Expect(site.VoteAsync(run, seconds: null));
+        var command = await site.Worker.ReceiveFrameAsync("session.command");
+        await TwoTeams.Expect(member.PostAsync($"/api/v1/executions/{run}/pause", new { reason = "wrong flag" }));
+        await site.FinishAsync(command);
+        await member.WaitForStateAsync(run, "paused");
+        var (route, request) = ($"/api/v1/executions/{run}/undo", new { idempotency_key = "key" });
+
+        (await site.Teams.Tenant.CreateClient("walt", "operator", "watchers").PostAsync(route, request)).Status.ShouldBe(403);
+        await member.WaitForStateAsync(run, "paused");
+        var undo = await TwoTeams.Expect(member.PostAsync(route, request));
+
+        (await member.GetAsync($"/api/v1/executions/{run}"))["state"].GetString().ShouldBe("cancelled");
+        undo["steps"].EnumerateArray().ShouldHaveSingleItem().GetProperty("command").ToString().ShouldContain("/srv/flag");
+        (await member.PostAsync(route, request))["session_id"].GetInt64().ShouldBe(undo["session_id"].GetInt64());
+        await site.Worker.AcceptNextAssignmentAsync();
+        await site.ShouldAskAsync(undo["session_id"].GetInt64());
+    }
+
     private static async Task<long> ChangeAsync(GrantScenario site, string rollback)
     {
         var run = await site.StartRequestAsync(new { command = "touch /srv/flag", hosts = (string[])["pay-1"], ticket_id = Ticket, rollback });

@@ -46,7 +46,6 @@ public sealed partial class HostApprovalSystemTests
 
         const string ListFiles = "cd /srv/late; ls tmp; find keys -perm 600";
         (await Site.RunOnWebAsync(ListFiles)).ShouldBe("new.tmp\nkeys/old.key");
-        await Site.RunCliAsync("run", "cancel", $"{run}", "--reason", "test");
         await Site.ApproveAsync(await Site.UndoAsync(run), "completed");
         (await Site.RunOnWebAsync(ListFiles)).ShouldBe("new.tmp\nold.tmp");
     }

@@ -57,6 +57,7 @@ export function Actions({ session, wait }: { session: Session; wait: Why | undef
     <>
       {holder}
       <TakeOverButton run={session} />
+      {session.state === 'paused' && !session.directives?.some((d) => d.directive === 'rollback') && <UndoButton run={session} />}
       {next && !isElsewhere && (
         <button type="button" className={`button small ${session.state === 'paused' && !session.directives?.some((d) => d.conflict_id) ? 'primary' : ''}`} onClick={() => confirm(next.ask)}>
           {next.word}

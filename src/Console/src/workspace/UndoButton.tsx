@@ -5,7 +5,7 @@ import type { Session } from '../api/shapes'
 import { useNow } from '../design/Time'
 import { confirm } from '../shell/confirm'
 
-/** Starts the run that reverses a finished run's automatic changes, for as long as their saved copies exist. */
+/** Starts the run that reverses a finished or paused run's automatic changes, for as long as their saved copies exist. */
 export function UndoButton({ run }: { run: Session }): ReactNode {
   const navigate = useNavigate()
   const now = useNow(60_000)
@@ -16,11 +16,12 @@ export function UndoButton({ run }: { run: Session }): ReactNode {
       </Link>
     )
   if (!run.undoable_until || Date.parse(run.undoable_until) <= now) return null
+  const cancellation = run.state === 'paused' ? 'This run is cancelled, and cannot be resumed. ' : ''
   const ask = (): void =>
     confirm({
       title: `Undo run ${run.session_id}?`,
-      effect: 'A new run previews the files, services, objects and rows that it would restore. Nothing changes until that preview is approved.',
-      verb: 'Preview the undo',
+      effect: `${cancellation}A new run previews the files, services, objects and rows that it would restore. Nothing is restored until that preview is approved.`,
+      verb: cancellation ? 'Cancel run and preview the undo' : 'Preview the undo',
       run: async (reason) => {
         const undo = await post('/api/v1/executions/{id}/undo', { params: { path: { id: run.session_id } }, body: { reason } })
         await navigate({ to: '/executions/$id', params: { id: String(undo.session_id) } })

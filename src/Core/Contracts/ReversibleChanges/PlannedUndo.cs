@@ -148,7 +148,14 @@ public sealed record UndoableChanges(string Title, ImmutableArray<UndoPart> Part
 
     /// <summary>Sentences for approvers about the later changes that stay.</summary>
     [Id(520)] public ImmutableArray<string> Warnings { get; init; }
+
+    /// <summary>The paused run that made the changes. It is cancelled once the undo has been planned.</summary>
+    [Id(521)] public PausedRun? PausedRun { get; init; }
 }
+
+/// <summary>A run, and the event that started its current pause.</summary>
+[GenerateSerializer, Alias("cavra.paused-run"), Immutable]
+public sealed record PausedRun(SessionId Id, long PauseEventId);
 
 /// <summary>The changes in one cluster, or those that one user made with the same steps on some hosts.</summary>
 /// <param name="Steps">The steps as they ran, without their hosts, newest first.</param>

@@ -160,6 +160,9 @@ public sealed record CancelSession(string Reason, bool Backout = false) : Sessio
 
     /// <summary>Whether the requester, a target or a credential was removed. A run that has started a change then ignores the command.</summary>
     [Id(4)] public bool IsWithdrawal { get; init; }
+
+    /// <summary>If set, the cancellation is refused unless the run is still in the pause that this event started.</summary>
+    [Id(5)] public long? PauseEventId { get; init; }
 }
 
 /// <summary>Rolls back one step, or all executed steps in reverse order.</summary>

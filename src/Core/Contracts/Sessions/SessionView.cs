@@ -100,7 +100,7 @@ public sealed record SessionView
     /// <summary>Totals for the whole run. Present only in the brief form of a single run (additive).</summary>
     [Id(70), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunSummary? Summary { get; init; }
 
-    /// <summary>Until when the automatic changes of a finished run can be undone. Omitted if none remain.</summary>
+    /// <summary>Until when the automatic changes of a finished or paused run can be undone. Omitted if none remain.</summary>
     [Id(151), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? UndoableUntil { get; init; }
 
     /// <summary>The run that undid this run's automatic changes. Absent in lists and in historical views (additive).</summary>

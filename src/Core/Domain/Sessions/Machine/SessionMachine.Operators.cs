@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Loops;
+using Cavra.Actors.Domain.Sessions.Undo;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -17,6 +18,8 @@ internal static partial class SessionMachine
     {
         if (cancel.OnlyWhileWaiting && !WithdrawalRules.IsWaiting(turn.Session))
             return SessionTurn.CreateRefusal(ApiError.NotAwaitingApproval, "the run is not waiting for a worker or an approval");
+        if (cancel.PauseEventId is { } pause && (turn.Session.State != SessionState.Paused || turn.Session.PausedSeq != pause))
+            return SessionTurn.CreateRefusal(ApiError.NotPaused, $"run {turn.Session.Id} has continued in the meantime");
         if (FollowRules.IsFollowRunning(turn.Session))
             return CancelFollow(turn, cancel);
         if (cancel.OnlyBeforeChanges && RunControlRules.HasStartedChange(turn.Session))
@@ -156,7 +159,8 @@ internal static partial class SessionMachine
     private static SessionDecision RefuseWithoutRollback(Session session)
     {
         var hasUndo = session.Plan.Steps.Any(step => step.OfferedUndo is not null && session.Steps[step.Number - 1].State == StepState.Succeeded);
-        var advice = hasUndo ? ". To reverse their saved changes, cancel the run, and then undo it" : "";
+        var action = PausedRunUndoRules.CanCancel(session) ? $"run 'cavra run undo {session.Id}'" : "cancel the run, and then undo it";
+        var advice = hasUndo ? $". To reverse their saved changes, {action}" : "";
         return SessionTurn.CreateRefusal(ApiError.NothingToRollBack, $"no rollback is defined for the steps that ran{advice}");
     }
 

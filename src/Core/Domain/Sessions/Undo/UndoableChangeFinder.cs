@@ -21,8 +21,8 @@ internal sealed class UndoableChangeFinder(IReadOnlyList<Session> undos)
     /// <summary>An undo that has not finished, if there is one.</summary>
     public SessionId? ActiveUndo => undos.FirstOrDefault(undo => !undo.Ended)?.Id;
 
-    /// <summary>Returns when the first saved copy expires, or null if the run left no automatic changes.</summary>
-    public static DateTimeOffset? GetExpiry(Session session) => !session.Ended ? null : session.Plan.Steps
+    /// <summary>Returns when the first saved copy expires, or null if the run has no automatic changes that can be undone now.</summary>
+    public static DateTimeOffset? GetExpiry(Session session) => !session.Ended && !PausedRunUndoRules.CanCancel(session) ? null : session.Plan.Steps
         .Select(step => OfferedUndoRules.ToUndone(session, step))
         .Where(step => IsAutomatic(step) && session.Steps[step.Number - 1].MayHaveActed && !RefusedUndoRules.LacksUndo(session, step))
         .Min(step => (session.Steps[step.Number - 1].StartedAt ?? session.StartedAt)?.AddSeconds(step.Rollback!.LifetimeSeconds));
