@@ -29,7 +29,7 @@ internal sealed record GrantCandidate(Grant Grant, string? Mismatch, PlanReply P
 
     public bool IsCovering => Problem is null && Suspended.IsEmpty;
 
-    /// <summary>Returns whether a run that started now would ask nobody.</summary>
+    /// <summary>Returns whether a run that started now would need no approval.</summary>
     public bool ApprovesAt(DateTimeOffset now) =>
         IsCovering && Grant.IsInForce(now) && Grant.GetUses(now).Recent.Length < Grant.Scope.Runs!.MaxRuns;
 

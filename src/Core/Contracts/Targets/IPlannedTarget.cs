@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Targets;
 
-/// <summary>What a planned step acts on: a copy of its inventory entries, so that it reaches exactly what was approved.</summary>
+/// <summary>A planned step's target. It is a copy of the inventory entries, so that the step reaches exactly the approved target.</summary>
 public interface IPlannedTarget
 {
     /// <inheritdoc cref="IInventoryTarget.Kind"/>

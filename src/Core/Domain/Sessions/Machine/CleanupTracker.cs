@@ -24,7 +24,7 @@ internal sealed class CleanupTracker(SessionTurn turn)
         return Start(new() { StepNumbers = due, Afterward = then, Cause = reason, CauseDetail = detail });
     }
 
-    /// <summary>Returns null if the cancellation takes effect at once, as it does during a rollback or a cleanup.</summary>
+    /// <summary>Returns null if the cancellation takes effect immediately, as it does during a rollback or a cleanup.</summary>
     public Continuation? CancelRun(CancelSession cancel)
     {
         var session = turn.Session;

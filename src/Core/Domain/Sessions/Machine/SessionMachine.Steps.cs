@@ -60,7 +60,7 @@ internal static partial class SessionMachine
         if (next <= session.Steps.Length && session.Steps[next - 1].AwaitsOpinion) return Continuation.Wait;
         if (turn.Moves.TryMoveToSegment(next)) return Continuation.Wait;
         var pendingGate = ApprovalGateEvaluator.FindPendingGate(session, next);
-        // An automatic gate opens at once, and the check runs in the next round.
+        // An automatic gate opens immediately, and the check runs in the next round.
         var skipsCheck = pendingGate is { Gate.Automatic: true } && session.Placement.Ready;
         var check = skipsCheck ? null : StepCheckRules.CheckStep(session, next, turn.DecisionContext);
         if (check is StepCheckResult.Denied denied)
@@ -91,7 +91,7 @@ internal static partial class SessionMachine
         return turn.Cleanups.StopRun(SessionState.Cancelled, SessionReason.CancelledByOperator, reason);
     }
 
-    /// <summary>Handles the end of a cleanup, a request for a grant, an empty undo, a deferred failure or a pause. Returns null to go on.</summary>
+    /// <summary>Handles the end of a cleanup, a request for a grant, an empty undo, a deferred failure or a pause. Otherwise returns null.</summary>
     private static Continuation? HaltBeforeStep(SessionTurn turn, int next)
     {
         var session = turn.Session;

@@ -67,7 +67,7 @@ internal sealed class SessionTurn(Session session, DecisionContext decisionConte
         (_events ??= new(4)).Add(stamped);
     }
 
-    /// <summary>Fails, cancels or pauses the run at once, without its cleanups.</summary>
+    /// <summary>Fails, cancels or pauses the run immediately, without its cleanups.</summary>
     public void EmitStop(SessionState state, SessionReason? reason, string detail, string? actor = null)
     {
         SessionEvent stop = state switch

@@ -123,7 +123,7 @@ internal sealed class StopTracker(SessionTurn turn)
         });
     }
 
-    /// <summary>Returns false if the cancellation takes effect at once, as a second one does.</summary>
+    /// <summary>Returns false if the cancellation takes effect immediately, as a second one does.</summary>
     public bool TryCancelAfterGrace(CancelSession cancel)
     {
         var session = turn.Session;
@@ -134,7 +134,7 @@ internal sealed class StopTracker(SessionTurn turn)
         return true;
     }
 
-    /// <summary>Ends the run after its command has ended. Returns false if nobody has cancelled it, or a cleanup comes first.</summary>
+    /// <summary>Ends the run after its command has ended. Returns false if it was not cancelled, or a cleanup comes first.</summary>
     public bool TryFinishCancellation(Run execution)
     {
         var session = turn.Session;
