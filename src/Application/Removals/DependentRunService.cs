@@ -10,7 +10,7 @@ namespace Cavra.Actors.Application.Removals;
 
 /// <summary>An active run that still needs a target or credential.</summary>
 /// <param name="IsWithdrawn">Whether the removal cancels the run.</param>
-public sealed record DependentRun(SessionId Id, bool IsWithdrawn);
+public sealed record DependentRun(SessionId Id, bool IsWithdrawn, bool HasStartedChange);
 
 /// <summary>Finds the runs that need a target or credential, and cancels those that would ask for approval in vain after its removal.</summary>
 public sealed class DependentRunService(IActiveRunReader activeRuns, IAccessStore scopes, ISessionReader sessions, IGrainFactory grains)
@@ -24,7 +24,8 @@ public sealed class DependentRunService(IActiveRunReader activeRuns, IAccessStor
             if (work is null || !item.AppliesTo(work.Plan.Environment) || !work.Steps.Any(item.IsUsedBy)) continue;
 
             // A requested standing approval can still cover runs on other targets.
-            found.Add(new(id, work is { IsWithdrawable: true, Plan.RequestedGrant: null } && work.Steps.Any(item.IsRequiredBy)));
+            var isWithdrawn = work is { IsWithdrawable: true, Plan.RequestedGrant: null } && work.Steps.Any(item.IsRequiredBy);
+            found.Add(new(id, isWithdrawn, work.HasStartedChange));
         }
 
         return [.. found];
@@ -54,8 +55,14 @@ public sealed class DependentRunService(IActiveRunReader activeRuns, IAccessStor
         };
         try
         {
-            foreach (var run in (await ListAsync(author.Actor.Tenant, item, CancellationToken.None)).Where(run => run.IsWithdrawn))
-                await grains.GetGrain<IExecutionSession>(run.Id.Value).ExecuteCommandAsync(command);
+            var runs = await ListAsync(author.Actor.Tenant, item, CancellationToken.None);
+            foreach (var run in runs.Where(run => run.IsWithdrawn || run.HasStartedChange))
+            {
+                // A run that has started a change only refreshes its server's caches for the command. It then checks its open approval.
+                var session = grains.GetGrain<IExecutionSession>(run.Id.Value);
+                if ((await session.ExecuteCommandAsync(command)).View?.State == SessionState.WaitingForApproval)
+                    await session.RequestReconcileAsync();
+            }
         }
         catch (Exception error) when (TransientErrorDetector.IsTransient(error))
         {

@@ -28,7 +28,7 @@ internal sealed class SessionChangeLookupRunner(
     {
         // Acquire the target locks first. That wait can be long, and the change record must be fresh.
         TargetReply? lockReply = null;
-        if (session.TargetsWaitSince is not null && (lockReply = await targets.RequestLocksAsync(session)) is not { Taken: true }) return false;
+        if (session.TargetsWaitSince is not null && (lockReply = await targets.AcquireOrRecordHolderAsync(session)) is null) return false;
         ChangeLookup? lookup = null;
         var isNeeded = StepCheckRules.NeedsChangeLookup(session, stored.CreateDecisionContext("system"));
         if (isNeeded && !await context.TryApplyEffectAsync(async () => lookup = await LookUpAsync(session))) return false;

@@ -15,10 +15,15 @@ internal sealed class SessionDispatchClient(SessionContext context, StoredSessio
         if (session.Placement.NextTryAt > context.UtcNow) return false;
 
         // Do not hold a worker while the session waits for target locks.
-        if (session is { TargetsWaitSince: not null, State: SessionState.Queued } && await targets.RequestLocksAsync(session) is not { Taken: true })
+        var needsLocks = session is { TargetsWaitSince: not null, State: SessionState.Queued };
+        var acquired = needsLocks ? await targets.AcquireOrRecordHolderAsync(session) : null;
+        if (needsLocks && acquired is null) return false;
+        if (await RequestWorkerAsync(session) is not { } offer)
+        {
+            if (acquired is not null) await targets.RecordHolderAsync(acquired);
             return false;
-        var offer = await RequestWorkerAsync(session);
-        if (offer is null) return false;
+        }
+
         if (await stored.TryCommitDecisionAsync(SessionMachine.HandleInput(session, offer, stored.CreateDecisionContext("system")))) return true;
         ScheduleWithdrawal(session);
         context.IsRetryDue = true;

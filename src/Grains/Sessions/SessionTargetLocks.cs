@@ -91,9 +91,26 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     /// Requests the locks that the session is waiting for and commits the result if they are granted. Returns true if the wait is over.
     /// </summary>
     public async ValueTask<bool> TryAcquireAndContinueAsync(Session session) =>
-        await RequestLocksAsync(session) is { Taken: true } reply
+        await AcquireOrRecordHolderAsync(session) is { } reply
         && await stored.TryCommitDecisionAsync(await DecideWithLocksAsync(
             new SessionInput.TargetLocksChecked(), stored.CreateDecisionContext("system") with { Targets = reply }));
+
+    /// <summary>Requests the locks that the session is waiting for. Returns null if it must keep waiting.</summary>
+    public async ValueTask<TargetReply?> AcquireOrRecordHolderAsync(Session session)
+    {
+        var reply = await RequestLocksAsync(session);
+        if (reply is not { Taken: false }) return reply;
+        await RecordHolderAsync(reply);
+        return null;
+    }
+
+    /// <summary>Records the holder of the locks for a session that cannot continue yet, if the holder has changed.</summary>
+    public async ValueTask RecordHolderAsync(TargetReply reply)
+    {
+        var decisionContext = stored.CreateDecisionContext("system") with { Targets = reply };
+        if (SessionMachine.HandleInput(stored.Current, new SessionInput.TargetLocksChecked(), decisionContext) is SessionDecision.Accepted changed)
+            await stored.TryCommitDecisionAsync(changed);
+    }
 
     /// <summary>
     /// Records the attempt against the targets' action budget before its command is sent. Returns false if it could not be stored.

@@ -1,3 +1,4 @@
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
@@ -19,31 +20,40 @@ internal sealed class StepCheckRegistries(
     InventoryDirectory inventory,
     bool isShared,
     IOnCallDirectory? onCall = null,
-    IRemovedSubjects? removals = null) : IStepCheckSource
+    IRemovedSubjects? removals = null,
+    IRegistryDirectory<ImmutableArray<Credential>>? credentials = null) : IStepCheckSource
 {
     public DecisionContext AddToContext(DecisionContext context, TenantId tenant) => context with
     {
         Policy = policy.GetForTenant(tenant),
         Inventory = inventory.GetSnapshot(tenant),
+        Credentials = credentials?.GetItems(tenant),
         OnCall = onCall,
         Removals = removals,
     };
 
     public async ValueTask<bool> TryCatchUpAsync(SessionCommand command)
     {
+        var needsCredentials = isShared && command switch
+        {
+            CreateSession create => SeemsToLackCredential(create.Plan, command.Actor.Tenant),
+            GiveDirective or CancelSession { IsWithdrawal: true } => true,
+            _ => false,
+        };
         var isNeeded = isShared && command switch
         {
             CreateSession create => CanBeNewerThanCaches(create.Plan, command.Actor.Tenant) || SeemsRemoved(command.Actor),
             DecideStep { Approved: true } or AnswerStep or GiveDirective or RollBackSession or CancelSession { Backout: false } => true,
             _ => false,
         };
-        if (!isNeeded) return true;
+        if (!isNeeded && !needsCredentials) return true;
         try
         {
             await Task.WhenAll(
                 acceptedPolicies.RefreshAsync(CancellationToken.None),
                 inventory.RefreshAsync(CancellationToken.None),
                 removals?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask);
+            if (needsCredentials && credentials is not null) await credentials.RefreshAsync(CancellationToken.None);
             return true;
         }
         catch (StoreUnavailableException)
@@ -54,6 +64,10 @@ internal sealed class StepCheckRegistries(
 
     // Another server may just have added or enabled the account.
     private bool SeemsRemoved(Actor actor) => removals?.DescribeRemoval(actor.Tenant, actor.Subject, actor.Owner) is not null;
+
+    private bool SeemsToLackCredential(SessionPlan plan, TenantId tenant) => credentials?.GetItems(tenant) is { } known
+        && plan.Steps.SelectMany(step => step.Credentials)
+            .Any(use => use.SealedValue is null && !StepCheckRules.HasValue(known, use.Id, plan.Environment));
 
     private bool CanBeNewerThanCaches(SessionPlan plan, TenantId tenant) =>
         !plan.PolicyRevision.StartsWith(policy.GetForTenant(tenant).DecisionRevision, StringComparison.Ordinal)

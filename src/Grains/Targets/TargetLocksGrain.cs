@@ -28,12 +28,16 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, ISessionJourn
     /// <summary>How often waiting sessions are rechecked, in case a release message was lost or a time limit has passed.</summary>
     private static readonly TimeSpan HousekeepingInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>How many waiting sessions are told about a new holder per interval. The others find it when they repeat their request.</summary>
+    private const int MaxNotifiedWaiters = 100;
+
     private readonly TargetLockQueue _queue = new();
     private readonly TargetOperationGate _gate = new();
     private IGrainTimer? _timer;
     private long _releaseCount;
     private bool _isGranting;
     private bool _isGrantDue;
+    private bool _hasNewHolder;
 
     private TenantId Tenant => new(this.GetPrimaryKeyString());
 
@@ -87,16 +91,32 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, ISessionJourn
         }
 
         var holders = await AcquireOrGetConflictsAsync(request);
-        if (holders.IsEmpty) _queue.Remove(request.Session);
+        if (holders.IsEmpty) Dequeue(request.Session);
         else EnqueueRequest(request);
         return holders;
+    }
+
+    private void Dequeue(SessionId holder)
+    {
+        var waiting = _queue.Count;
+        _queue.Remove(holder);
+        _hasNewHolder |= _queue.Count < waiting && _queue.Count > 0;
+    }
+
+    /// <summary>Waiting sessions record the run that they wait for. Notifying them at every handover would take quadratic time.</summary>
+    private async Task RecheckQueueAsync()
+    {
+        await GrantQueuedRequestsAsync();
+        if (!_hasNewHolder) return;
+        _hasNewHolder = false;
+        foreach (var request in _queue.Requests.Take(MaxNotifiedWaiters)) _ = NotifySessionAsync(request.Session);
     }
 
     private void EnqueueRequest(TargetRequest request)
     {
         _queue.Add(request);
         _timer ??= this.RegisterGrainTimer(
-            static (self, _) => self.GrantQueuedRequestsAsync(),
+            static (self, _) => self.RecheckQueueAsync(),
             this,
             new GrainTimerCreationOptions(HousekeepingInterval, HousekeepingInterval) { KeepAlive = true }
         );
@@ -141,7 +161,7 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, ISessionJourn
     {
         // The queue may have changed while this operation waited at the gate.
         if (!IsNextInQueue(request) || !(await AcquireOrGetConflictsAsync(request)).IsEmpty) return;
-        _queue.Remove(request.Session);
+        Dequeue(request.Session);
         _ = NotifySessionAsync(request.Session);
     }
 

@@ -42,9 +42,15 @@ internal sealed class RunWaitChecker(Func<ISessionReader> getSessions, IGrainFac
     /// <summary>Returns the payload of a queued run's notification with the reason why it needs a person, or null if it does not.</summary>
     public async Task<string?> AddQueueObstacleAsync(DueNotification notification)
     {
-        if (IsLockWait(notification)) return notification.PayloadJson;
         var payload = JsonNode.Parse(notification.PayloadJson)!;
         var why = await grains.GetGrain<IExecutionSession>(payload["session_id"]!.GetValue<long>()).ExplainWaitAsync();
+        if (IsLockWait(notification))
+        {
+            if (why is not { Locks: [var held, ..] }) return notification.PayloadJson;
+            payload[QueuedRunExplainer.LockWaitField] = $"{held.Target} is locked by run {held.HeldBySession}";
+            return payload.ToJsonString();
+        }
+
         if (why is { TakeoverOffers.IsDefaultOrEmpty: false })
         {
             var blocking = why.TakeoverOffers[0];

@@ -115,6 +115,36 @@ public sealed class RemovalTests(ApiFixture fixture)
         await tenant.Admin.DeleteAsync("/api/v1/notification-channels/all");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task RemoveCredential_RunHasStartedAChange_PausesInsteadOfAsking(bool isAsking)
+    {
+        const string Change = "  - {name: Change, command: [touch, flag], confidence_score: 0.99}\n";
+        const string Key = "credentials: [{id: key, env: KEY}]";
+        var tenant = fixture.CreateTenant();
+        await PutCredentialAsync(tenant, "dev");
+        await tenant.SaveRunbookAsync("rb-later", $"{Change}  - {{name: Gated, command: [/bin/true], critical: true, {Key}}}\n");
+        await using var worker = await tenant.ConnectWorkerAsync();
+        var run = await tenant.StartSessionAsync("rb-later");
+        await worker.AcceptNextAssignmentAsync();
+        var command = await worker.ReceiveFrameAsync("session.command");
+        await worker.SendStepStartedAsync(command);
+        if (isAsking) await worker.SendStepResultAsync(command);
+        await tenant.Viewer.WaitForStateAsync(run, isAsking ? "waiting_for_approval" : "executing");
+
+        (await tenant.Admin.DeleteAsync("/api/v1/credentials/key")).Status.ShouldBe(200);
+        if (!isAsking) await worker.SendStepResultAsync(command);
+
+        var paused = await tenant.Viewer.WaitForStateAsync(run, "paused");
+        paused.GetProperty("detail").GetString().ShouldMention("credential key ... removed");
+        paused.GetProperty("approvals").GetArrayLength().ShouldBe(isAsking ? 1 : 0);
+
+        await PutCredentialAsync(tenant, "dev");
+        (await tenant.Operator.PostAsync($"/api/v1/executions/{run}/directive", new { directive = "retry", reason = "set" })).Status.ShouldBe(200);
+        await tenant.Viewer.WaitForStateAsync(run, "waiting_for_approval");
+    }
+
     private static Task<string> SaveOnHostsAsync(TestTenant tenant, string id, string hosts, string header = "") =>
         tenant.SaveRunbookAsync(id, Gated, $"{header}hosts: \"{hosts}\"\n");
 

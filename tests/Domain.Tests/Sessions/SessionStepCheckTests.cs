@@ -1,3 +1,4 @@
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Hosts;
@@ -85,6 +86,21 @@ public class SessionStepCheckTests
 
         run.DispatchedSteps.ShouldBeEmpty();
         run.Scenario.Current.Detail.ShouldNotBeNull().ShouldMatch("step 2 can no longer run.*host web-2 was removed");
+    }
+
+    [Theory]
+    [InlineData("web-1", SessionState.Paused)]
+    [InlineData("web-3", SessionState.WaitingForApproval)]
+    public void I9_HostRemovedAfterAChange_WithdrawsTheRequestThatNeedsIt(string host, SessionState expected)
+    {
+        var run = new CompiledRun([Change, ApprovedChange]).Succeed();
+        run.Scenario.State.ShouldBe(SessionState.WaitingForApproval);
+
+        run.EditHost(host, _ => null).Scenario.ApplyApprovalUpdate(ApprovalState.Expired, "sla", []);
+
+        run.Scenario.State.ShouldBe(expected);
+        (run.Scenario.Current.OpenApproval is null).ShouldBe(expected == SessionState.Paused);
+        run.DispatchedSteps.ShouldBe([1]);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Cavra.Actors.Grains.Cluster;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 using static Cavra.Actors.Domain.Tests.Sessions.SessionTestData;
 
 namespace Cavra.Actors.Grains.Targets;
@@ -34,6 +35,46 @@ public class TargetLockTests
         (await c.GetViewAsync(2)).State.ShouldBe(SessionState.Executing);
         await c.WaitForStateAsync(2, SessionState.Completed);
         ShouldNotOverlap(c);
+    });
+
+    [Theory]
+    [InlineData(2, SessionState.Executing)]
+    [InlineData(20, SessionState.Queued)]
+    public void TargetLock_PassesToAnotherRun_WaiterNamesTheNewHolder(int firstSeconds, SessionState state) => VirtualCluster.RunScenario(async c =>
+    {
+        var worker = await c.ConnectWorkerAsync();
+        worker.Script = command => new(command.SessionId.Value == 1 ? firstSeconds : 50);
+        for (var run = 1; run <= 3; run++) await c.StartSessionAsync(CreatePlanWithTargets("host:db-1"), run);
+        await c.AdvanceTimeAsync(1);
+        (await c.GetViewAsync(3)).Detail.ShouldEndWith("locked by run 1");
+
+        await c.WaitForStateAsync(1, SessionState.Completed);
+        await c.AdvanceTimeAsync(6);
+
+        var view = await c.GetViewAsync(3);
+        (view.State, view.WaitsForLock).ShouldBe((state, true));
+        view.Detail.ShouldEndWith("locked by run 2");
+        await c.WaitForStateAsync(3, SessionState.Completed);
+        ShouldNotOverlap(c);
+    });
+
+    [Fact]
+    public void TargetLock_AcquiredWithoutAWorker_NamesNoHolder() => VirtualCluster.RunScenario(async c =>
+    {
+        var worker = await c.ConnectWorkerAsync();
+        worker.Script = _ => new(40);
+        await c.StartSessionAsync(CreatePlanWithTargets("host:db-1"), 1);
+        await c.StartSessionAsync(CreatePlanWithTargets("host:db-1"), 2);
+        await c.AdvanceTimeAsync(20);
+        (await c.GetViewAsync(2)).Detail.ShouldEndWith("locked by run 1");
+
+        (await c.Host.GetGrain<IAgentWorker>(WorkerA.Value).DrainAsync(Operator, "maintenance")).Refusal.ShouldBeNull();
+        await c.WaitForStateAsync(1, SessionState.Completed);
+        await c.AdvanceTimeAsync(1);
+
+        var view = await c.GetViewAsync(2);
+        (view.State, view.WaitsForLock, view.Detail).ShouldBe((SessionState.Queued, false, null));
+        (await c.ExplainWaitAsync(2)).WaitingFor.ShouldBe("a matching worker");
     });
 
     [Fact]

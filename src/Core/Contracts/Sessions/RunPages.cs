@@ -59,4 +59,4 @@ public interface ISessionSnapshot
 /// <summary>The unfinished part of a run.</summary>
 /// <param name="Steps">The steps that have not started.</param>
 /// <param name="IsWithdrawable">Whether the run has not started a change, and is waiting or has a change or an approval ahead.</param>
-public sealed record RemainingWork(SessionPlan Plan, ImmutableArray<PlannedStep> Steps, bool IsWithdrawable);
+public sealed record RemainingWork(SessionPlan Plan, ImmutableArray<PlannedStep> Steps, bool IsWithdrawable, bool HasStartedChange);

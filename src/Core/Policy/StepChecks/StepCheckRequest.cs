@@ -42,6 +42,9 @@ public sealed record StepCheckRequest
     /// <summary>The current inventory, or null to trust the plan's copy.</summary>
     public TargetInventory? Inventory { get; init; }
 
+    /// <summary>Returns whether a credential has a value in the plan's environment. Null to trust the plan.</summary>
+    public Func<string, bool>? HasCredential { get; init; }
+
     /// <summary>
     /// Builds the requester, the ticket, the current time and the host labels that the run was planned with. Most policies need none of them.
     /// </summary>

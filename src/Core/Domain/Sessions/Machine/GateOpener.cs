@@ -15,6 +15,9 @@ internal sealed class GateOpener(SessionTurn turn)
     /// <summary>Passes the gate, or makes the run wait for a worker, an inspection or the gate's approval.</summary>
     public Continuation Open(int next, (int At, PlannedGate Gate) gate, StepCheckResult? check)
     {
+        if (!gate.Gate.Automatic && StepCheckRules.CheckRequest(turn.Session, gate.Gate.StepNumbers, turn.DecisionContext) is { } denied)
+            return turn.Failures.StopAtDeniedStep(next, denied);
+
         // The worker was released while approval was pending. Acquire another one before opening the next gate.
         if (turn.Session.Placement.Kind == PlacementKind.None && next <= turn.Session.Steps.Length)
         {

@@ -159,7 +159,7 @@ internal sealed record Session
     /// <summary>When the next command started waiting for target locks, or null if it is not waiting.</summary>
     public DateTimeOffset? TargetsWaitSince { get; init; }
 
-    /// <summary>A description of the sessions that held the target locks when the wait started.</summary>
+    /// <summary>A description of the sessions that held the target locks when they were last requested.</summary>
     public string? TargetsWaitFor { get; init; }
 
     /// <summary>Whether the latest wait for targets found a run that holds one of them.</summary>

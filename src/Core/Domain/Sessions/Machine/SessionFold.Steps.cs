@@ -12,13 +12,7 @@ internal static partial class SessionFold
         if (e.Targets is not null && !session.HasChosenLocks)
             session = session with { HasChosenLocks = true };
         if (e is { AssignmentId: null, Targets: not null })
-            return session with
-            {
-                TargetsWaitSince = session.TargetsWaitSince ?? e.OccurredAt,
-                TargetsWaitUntil = e.WaitUntil,
-                IsLockHeldByOther = e.HeldBySession is not null || PhraseFallback.NamesLockHolder(e.Detail),
-                TargetsWaitFor = e.Detail
-            };
+            return ApplyTargetWait(session, e);
         if (e.AssignmentId is not { } assignment || e.ResultBy is not { } resultBy)
             return e.IsRollback ? session : session.WithStep(e.Step!.Value, s => s with { AwaitsOpinion = false });
         if (session.IsReconciling) session = session with { IsReconciling = false };
@@ -55,6 +49,20 @@ internal static partial class SessionFold
                 Run = execution,
                 Cursor = number,
             };
+    }
+
+    private static Session ApplyTargetWait(Session session, PolicyDecided e)
+    {
+        var isHeldByOther = e.HeldBySession is not null || PhraseFallback.NamesLockHolder(e.Detail);
+        if (session.State == SessionState.Queued)
+            session = session with { Detail = isHeldByOther ? PhraseFallback.LockWait + e.Detail : null };
+        return session with
+        {
+            TargetsWaitSince = session.TargetsWaitSince ?? e.OccurredAt,
+            TargetsWaitUntil = e.WaitUntil,
+            IsLockHeldByOther = isHeldByOther,
+            TargetsWaitFor = e.Detail,
+        };
     }
 
     private static Session ClearTargetWait(Session session) =>

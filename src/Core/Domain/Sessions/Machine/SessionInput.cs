@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Grants;
 using Cavra.Actors.Identity;
@@ -75,6 +76,9 @@ internal readonly record struct DecisionContext(
 
     /// <summary>The tenant's current hosts and clusters. If null, every step keeps the ones in its plan.</summary>
     public TargetInventory? Inventory { get; init; }
+
+    /// <summary>The tenant's current credentials, by ID. If null, those of the plan are assumed to exist.</summary>
+    public IReadOnlyDictionary<string, ImmutableArray<Credential>>? Credentials { get; init; }
 
     /// <summary>The folders of the plan's steps, by digest.</summary>
     public IReadOnlyDictionary<string, FolderIndex>? Folders { get; init; }

@@ -134,7 +134,7 @@ internal static partial class SessionMachine
         (Queued or AssigningWorker or Executing or Paused or SessionState.Rollback, ApprovalUpdated) =>
             SessionTurn.CreateNoOp("not_awaiting_approval"),
 
-        (AssigningWorker or Executing, TargetLocksChecked) => HandleTargetLocksChecked(turn),
+        (Queued or AssigningWorker or Executing, TargetLocksChecked) => HandleTargetLocksChecked(turn),
         (_, TargetLocksChecked) => SessionTurn.CreateNoOp("not_waiting"),
 
         (Executing, ExternalPolicyEvaluated evaluation) => HandleExternalPolicyDecision(turn, evaluation),
@@ -209,9 +209,10 @@ internal static partial class SessionMachine
 
     private static SessionDecision HandleTargetLocksChecked(SessionTurn turn)
     {
-        if (turn.Session.TargetsWaitSince is null || !turn.Session.Placement.Ready) return SessionTurn.CreateNoOp("not_waiting");
-        if (turn.DecisionContext.Targets is not { Taken: true }) return SessionTurn.CreateNoOp("targets_held");
-        return Accept(turn, Continuation.AdvanceWithoutDelay);
+        var session = turn.Session;
+        if (session.TargetsWaitSince is null || session.Placement.Kind == PlacementKind.Offered) return SessionTurn.CreateNoOp("not_waiting");
+        var canContinue = session.Placement.Ready && turn.DecisionContext.Targets is { Taken: true };
+        return canContinue ? Accept(turn, Continuation.AdvanceWithoutDelay) : turn.Locks.UpdateHolder();
     }
 
     /// <summary>
@@ -236,7 +237,15 @@ internal static partial class SessionMachine
 
     private static SessionDecision HandleApprovalUpdate(SessionTurn turn, Approval approval)
     {
-        if (approval.Id != turn.Session.OpenApproval!.Id) return SessionTurn.CreateNoOp("other_approval");
+        var open = turn.Session.OpenApproval!;
+        if (approval.Id != open.Id) return SessionTurn.CreateNoOp("other_approval");
+        var isDecided = approval.State is ApprovalState.Approved or ApprovalState.Rejected;
+        if (!isDecided && StepCheckRules.CheckRequest(turn.Session, open.Request.StepNumbers, turn.DecisionContext) is { } denied)
+        {
+            turn.Approvals.VoidOpen();
+            return Accept(turn, turn.Failures.StopAtDeniedStep(turn.Session.GetNextStepNumber(), denied));
+        }
+
         var isApproved = turn.Approvals.RecordUpdate(approval);
         return Accept(turn, isApproved ? Continuation.Advance : Continuation.Wait);
     }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Loops;
 using Cavra.Actors.Policy.StepChecks;
@@ -25,6 +26,21 @@ internal static class StepCheckRules
         LoopSchedule.FindLoop(session, number) is null
             ? CheckCommand(session, number, context)
             : CheckItems(session, session.Plan.Steps[number - 1], context);
+
+    /// <summary>
+    /// Returns a denial if a run that has started a change would ask for steps that can no longer run. Any other run is withdrawn instead.
+    /// </summary>
+    public static StepCheckResult.Denied? CheckRequest(Session session, ImmutableArray<int> steps, DecisionContext context)
+    {
+        if (!RunControlRules.HasStartedChange(session) || SampleRunRules.IsSample(session)) return null;
+        if (StepCheckRequestFactory.Create(session, context) is not { } request) return null;
+        if (context.Credentials is { } credentials)
+            request = request with { HasCredential = id => HasValue(credentials, id, session.Plan.Environment) };
+        return RequestedStepChecker.Check(request, steps, session.GetNextStepNumber());
+    }
+
+    public static bool HasValue(IReadOnlyDictionary<string, ImmutableArray<Credential>> credentials, string id, TargetEnvironment environment) =>
+        credentials.TryGetValue(id, out var values) && values.Any(value => value.Scope == environment);
 
     private static StepCheckResult? CheckCommand(Session session, int number, DecisionContext context) =>
         number <= session.Steps.Length && StepCheckRequestFactory.Create(session, context) is { } request

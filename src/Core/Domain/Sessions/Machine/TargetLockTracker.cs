@@ -1,3 +1,4 @@
+using Cavra.Actors.Dispatch;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
@@ -36,25 +37,50 @@ internal sealed class TargetLockTracker(SessionTurn turn)
     {
         var session = turn.Session;
         if (session.TargetsWaitSince is not null && session.State == SessionState.Executing) return;
-        var step = session.Plan.Steps[number - 1];
         var locks = turn.DecisionContext.Targets?.Locks ?? [];
         ImmutableArray<RuleHit> rules = locks.IsEmpty
-            ? [new("target.locked", $"waiting for {string.Join(", ", NamespaceLockRules.GetLocks(session, step))}")]
-            : [.. locks.Select(l => new RuleHit("target.locked", $"{l.Target} is locked by run {l.HeldBySession}"))];
-        turn.EmitEvent(new PolicyDecided
+            ? [new("target.locked", $"waiting for {string.Join(", ", NamespaceLockRules.GetLocks(session, session.Plan.Steps[number - 1]))}")]
+            : DescribeHolders(locks);
+        turn.EmitEvent(CreateWaitEvent(number, rules) with { To = SessionState.Executing, WaitUntil = turn.Now + turn.Options.TargetWaitTimeout });
+    }
+
+    /// <summary>Records that the awaited locks have passed to another run, or to this one while it still lacks a worker.</summary>
+    public SessionDecision UpdateHolder()
+    {
+        var session = turn.Session;
+        var next = session.GetNextStepNumber();
+        switch (turn.DecisionContext.Targets)
+        {
+            case { Taken: true } when session is { State: SessionState.Queued, IsLockHeldByOther: true }:
+                turn.EmitEvent(CreateWaitEvent(next, [new("target.acquired", "the run has locked its targets, and is waiting for a worker")]));
+                return turn.ToAcceptedDecision();
+            case { Taken: false, Locks: [_, ..] locks } when DescribeHolders(locks) is var rules && rules[0].Reason != session.TargetsWaitFor:
+                turn.EmitEvent(CreateWaitEvent(next, rules) with { WaitUntil = session.TargetsWaitUntil ?? turn.Now });
+                return turn.ToAcceptedDecision();
+            default:
+                return SessionTurn.CreateNoOp("targets_held");
+        }
+    }
+
+    private static ImmutableArray<RuleHit> DescribeHolders(ImmutableArray<TargetLockView> locks) =>
+        [.. locks.Select(held => new RuleHit("target.locked", $"{held.Target} is locked by run {held.HeldBySession}"))];
+
+    private PolicyDecided CreateWaitEvent(int number, ImmutableArray<RuleHit> rules)
+    {
+        var session = turn.Session;
+        var step = session.Plan.Steps[number - 1];
+        return new()
         {
             Step = number,
-            To = SessionState.Executing,
             Verdict = step.Decision.Verdict,
             Rules = rules,
             Revision = step.Decision.Revision,
             Digest = step.Digest,
             Attempt = session.Steps[number - 1].Attempt,
             Targets = SessionTargetRules.GetAllLocks(session),
-            WaitUntil = turn.Now + turn.Options.TargetWaitTimeout,
-            HeldBySession = locks.IsEmpty ? null : locks[0].HeldBySession.Value,
+            HeldBySession = turn.DecisionContext.Targets is { Taken: false, Locks: [var held, ..] } ? held.HeldBySession.Value : null,
             Detail = rules[0].Reason,
-        });
+        };
     }
 
     /// <summary>Releases the worker slot after a long wait for target locks. Otherwise the lock holders might never get a worker.</summary>

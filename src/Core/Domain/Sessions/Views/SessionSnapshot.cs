@@ -40,7 +40,8 @@ internal sealed class SessionSnapshot(Session session) : ISessionSnapshot
     public RemainingWork BuildRemainingWork() => new(
         session.Plan,
         [.. session.Plan.Steps.Where(step => !session.Ended && step.Omitted is null && session.Steps[step.Number - 1].IsAhead)],
-        (WithdrawalRules.IsWaiting(session) || WithdrawalRules.MayAskLater(session)) && WithdrawalRules.CanWithdraw(session));
+        (WithdrawalRules.IsWaiting(session) || WithdrawalRules.MayAskLater(session)) && WithdrawalRules.CanWithdraw(session),
+        RunControlRules.HasStartedChange(session));
 
     public StepPage ListSteps(RunPageQuery query)
     {

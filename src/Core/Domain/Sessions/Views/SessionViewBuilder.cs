@@ -83,8 +83,8 @@ internal static class SessionViewBuilder
     private static TransportChannel? GetLatestTransport(Session session) =>
         session.Placement.HasWorker ? session.Placement.Transport : session.Former?.Placement.Transport;
 
-    private static bool IsWaitingForLock(Session session) => session.TargetsWaitSince is not null
-        && session is { State: SessionState.Queued } or { State: SessionState.Executing, IsLockHeldByOther: true };
+    private static bool IsWaitingForLock(Session session) =>
+        session is { State: SessionState.Queued or SessionState.Executing, TargetsWaitSince: not null, IsLockHeldByOther: true };
 
     // A plan keeps its environment's default mode even if a preset or a single approval placed the gates.
     private static string? GetEffectiveApprovalMode(SessionPlan plan)

@@ -63,7 +63,7 @@ internal static class SessionWaitExplainer
                 $"an operator action ({string.Join(", ", DirectiveRules.GetAvailableDirectives(session).Select(d => d.Directive.ToWireName()))}); paused"
                 + FormatActorAndDetail(SessionViewBuilder.GetStoppedBy(session), session.Detail),
             _ when WindowRules.GetScheduledTime(session) > now => $"its start time, {session.Origin!.Window!.Describe()}",
-            _ when session is { TargetsWaitSince: not null, Placement.Kind: PlacementKind.Seeking or PlacementKind.Held } => locks.IsEmpty
+            _ when session is { TargetsWaitUntil: not null, Placement.Kind: PlacementKind.Seeking or PlacementKind.Held } => locks.IsEmpty
                 ? $"locked targets: {string.Join(", ", SessionTargetRules.GetAllLocks(session))}"
                 : string.Join(", ", locks.Select(l => $"target {l.Target}, locked by run {l.HeldBySession}")),
             _ when session.Placement.Kind == PlacementKind.Seeking => session.Placement.NextTryAt > now
