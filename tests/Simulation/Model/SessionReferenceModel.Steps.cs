@@ -22,6 +22,11 @@ internal static partial class SessionReferenceModel
     private static ModelSession ApplyPolicyDecided(ModelSession session, ModelEvent e)
     {
         if (e.GetBoolean("is_rollback")) return ApplyRollbackDecision(session, e);
+        if (IsNewLockHolder(session, e)) return ApplyNewLockHolder(session, e);
+
+        // An open request is withdrawn if one of its steps has lost its target.
+        if (session is { State: "waiting_for_approval", FollowUp.Kind: "leave" } && IsLateDenial(e) && HasRule(e, "inventory."))
+            return ApplyLateDenial(session, e);
         session = InferWorkerReady(session, e);
 
         // The retry backoff has elapsed.
@@ -70,6 +75,18 @@ internal static partial class SessionReferenceModel
         Require(facts.HasTargets && !e.GetStringArray("targets").IsEmpty, "a command that nobody gets, and that waits for nothing");
         RequireEqual(e.GetTimestamp("wait_until"), e.At + TargetWaitTimeout, "wait_until");
         return ApplyTransition(session, e, "executing", null) with { WaitUntil = e.At + TargetWaitTimeout, FollowUp = RequiredFollowUp.Nothing };
+    }
+
+    private static bool IsNewLockHolder(ModelSession session, ModelEvent e) =>
+        session is { State: "queued" or "executing", WaitUntil: not null, FollowUp.Kind: "nothing" }
+        && e.GetString("assignment_id") is null && (HasRule(e, "target.locked") || HasRule(e, "target.acquired"));
+
+    /// <summary>A new holder changes neither the state nor the deadline of the wait.</summary>
+    private static ModelSession ApplyNewLockHolder(ModelSession session, ModelEvent e)
+    {
+        RequireEqual(e.Step, session.NextStep, "the step that waits");
+        if (session.State == "executing") RequireEqual(e.GetTimestamp("wait_until"), session.WaitUntil, "wait_until");
+        return ApplyTransition(session, e, session.State, null);
     }
 
     private static ModelStepExecution RequireCurrentExecution(ModelSession session, ModelEvent e, bool isRollback)
