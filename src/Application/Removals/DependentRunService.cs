@@ -37,7 +37,7 @@ public sealed class DependentRunService(IActiveRunReader activeRuns, IAccessStor
         foreach (var run in (await activeRuns.ListAsync(cancellationToken)).Where(run => run.Tenant == tenant && run.RequestedBy == subject))
         {
             var work = (await sessions.LoadSnapshotAsync(tenant, run.Id, null, cancellationToken))?.BuildRemainingWork();
-            if (work is not null) found.Add(new(run.Id, work.IsWithdrawable));
+            if (work is not null) found.Add(new(run.Id, work.IsWithdrawable, work.HasStartedChange));
         }
 
         return [.. found];

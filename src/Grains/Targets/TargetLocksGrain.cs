@@ -28,7 +28,7 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, ISessionJourn
     /// <summary>How often waiting sessions are rechecked, in case a release message was lost or a time limit has passed.</summary>
     private static readonly TimeSpan HousekeepingInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>How many waiting sessions are told about a new holder per interval. The others find it when they repeat their request.</summary>
+    /// <summary>How many waiting sessions are notified of a new holder. The others find it when they repeat their request.</summary>
     private const int MaxNotifiedWaiters = 100;
 
     private readonly TargetLockQueue _queue = new();

@@ -111,7 +111,7 @@ internal sealed class FailureHandler(SessionTurn turn)
 
     /// <summary>
     /// Stops the session at a step that the check denied. Unless the step's own values are the cause, the runbook did not fail, so the
-    /// session pauses instead of continuing or rolling back. It ends only if the runbook says so and nothing has changed.
+    /// session pauses instead of continuing or rolling back. It ends only with on_failure: fail, if nothing has changed.
     /// </summary>
     public Continuation StopAtDeniedStep(int number, StepCheckResult.Denied denied)
     {
