@@ -1,5 +1,6 @@
 # Collects logins and sudo commands from hosts for `cavra host audit`. It makes no changes. The SSH user must be able to read the system log, which
 # requires the group adm on Debian and Ubuntu, or systemd-journal on Red Hat.
+# The query for logins omits --system, because a persistent journal stores each user's sudo commands in that user's own file.
 runbook_id: rb-host-logins
 title: Collect host login records
 owner: security
@@ -19,7 +20,7 @@ steps:
       if [ -n "$newest" ]; then
         # The first and the last line say how far the log reaches.
         journalctl --system --quiet --no-pager --output=short-iso --utc 2>/dev/null | head -n 1
-        journalctl --system --quiet --no-pager --output=short-iso --utc --since="{{inputs.days}} days ago" \
+        journalctl --quiet --no-pager --output=short-iso --utc --since="{{inputs.days}} days ago" \
           --identifier=sshd --identifier=sshd-session --identifier=dropbear --identifier=sudo --identifier=sudo-rs --identifier=login
         echo "$newest"
         exit 0
