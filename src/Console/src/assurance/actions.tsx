@@ -68,7 +68,7 @@ export function useActions(health: Health | undefined): Action[] {
   const filters = { schedule_id: search.schedule, provider: search.provider }
   const routes = openRoutes(plans, acks)
   const [plan, retries] = latestRetries(retryPlans)
-  const waiting = retries.length === 0 && health?.connector_delivery_failure_count ? countWaitingRetries(retryPlans) : 0
+  const waiting = health?.connector_delivery_failure_count ? countWaitingRetries(retryPlans) : 0
   const planWithoutDelay = async () => {
     await post(`${audit}/retry-plan`, { body: { ...by, retry_policy: { retry_delay_minutes: 0 } } })
     return latestRetries((await evidence({ metadata_kind: 'go-backend-rollback-drill-acknowledgement-audit-delivery-retry-plan', limit: 1 })).items)
@@ -177,7 +177,7 @@ export function useActions(health: Health | undefined): Action[] {
       first: undecided.plan ? 'Plan Audit Retry' : undefined,
       ask: {
         verb: 'Accept',
-        effect: `The latest plan has ${count(retries.length + waiting, 'retry', 'retries')} to review${waiting ? ', planned for later. Deciding now plans again without the delay' : ''}. Your decision is recorded, but nothing is sent yet.`,
+        effect: `The latest plan has ${count(retries.length + waiting, 'retry', 'retries')} to review${waiting ? `, with ${waiting} planned for later. Deciding now plans again without the delay` : ''}. Your decision is recorded, but nothing is sent yet.`,
         choices: retryChoices,
         run: async (notes, state) => {
           const [decidedPlan, decided] = waiting ? await planWithoutDelay() : ([plan, retries] as const)
