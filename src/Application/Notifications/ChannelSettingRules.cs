@@ -19,7 +19,7 @@ internal static class ChannelSettingRules
         saved.Where(setting => !IsSecret(setting.Key)).ToImmutableSortedDictionary(StringComparer.Ordinal),
         [.. saved.Keys.Where(IsSecret).Order(StringComparer.Ordinal)]);
 
-    /// <summary>Adds the omitted secrets, unless the destination changes: an admin could then read them at a server of their own.</summary>
+    /// <summary>Adds the omitted secrets, unless the destination changes: an admin could otherwise redirect and read them.</summary>
     public static EditResult<Dictionary<string, string>> KeepSecrets(
         IReadOnlyDictionary<string, string> saved, IReadOnlyDictionary<string, string> requested)
     {

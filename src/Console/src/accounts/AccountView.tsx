@@ -134,7 +134,6 @@ function Actions({ account, onChange }: { account: ServiceAccount; onChange: (ac
 }
 
 function Facts({ account }: { account: ServiceAccount }) {
-  const subject = `account:${account.name}`
   return (
     <dl className="facts">
       {account.description && (
@@ -156,6 +155,21 @@ function Facts({ account }: { account: ServiceAccount }) {
       </dd>
       <dt>Permissions</dt>
       <dd>{isAuditAccount(account) ? 'Read everything that an auditor can' : permissions[roleOf(account)]}</dd>
+      {!isAuditAccount(account) && <RunFacts account={account} />}
+      <dt>Expires</dt>
+      <dd>{account.expires_at?.slice(0, 10) ?? 'never'}</dd>
+      <dt>Updated</dt>
+      <dd>
+        <Ago at={account.updated_at} /> by <PersonName subject={account.updated_by} />
+      </dd>
+    </dl>
+  )
+}
+
+function RunFacts({ account }: { account: ServiceAccount }) {
+  const subject = `account:${account.name}`
+  return (
+    <>
       <dt>Runbooks</dt>
       <dd className={account.runbooks.length > 0 ? 'mono' : ''}>{account.runbooks.join(', ') || 'all'}</dd>
       <dt>Environments</dt>
@@ -166,18 +180,12 @@ function Facts({ account }: { account: ServiceAccount }) {
         {account.starts_per_host_per_day !== null && <span className="muted">, at most {account.starts_per_host_per_day} per host</span>}
         {account.reads_per_day && <span className="muted">, and up to {account.reads_per_day} reads</span>}
       </dd>
-      <dt>Expires</dt>
-      <dd>{account.expires_at?.slice(0, 10) ?? 'never'}</dd>
       <dt>Runs</dt>
       <dd>
         <Link to="/executions" search={{ by: subject }}>
           View runs started by this account
         </Link>
       </dd>
-      <dt>Updated</dt>
-      <dd>
-        <Ago at={account.updated_at} /> by <PersonName subject={account.updated_by} />
-      </dd>
-    </dl>
+    </>
   )
 }

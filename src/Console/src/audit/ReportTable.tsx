@@ -18,7 +18,7 @@ const columns: Column<EvidenceRun>[] = [
   { name: 'Requested', look: 'report-time', cell: ({ session }) => stamp(session.created_at) },
   { name: 'By', look: 'report-by', cell: ({ session }) => <PersonName subject={session.requested_by} /> },
   { name: 'What and why', look: 'report-what', cell: ({ session }) => <Request run={session} /> },
-  { name: 'Target', cell: ({ session }) => <><RunTargets run={session} /> <span className="small muted">{session.environment}</span></> },
+  { name: 'Target', look: 'report-target', cell: ({ session }) => <><RunTargets run={session} /> <span className="small muted">{session.environment}</span></> },
   { name: 'Become', look: 'report-become', cell: ({ session }) => listBecomeUsers(session).join(', ') || undefined },
   { name: 'Approved by', look: 'report-approvers', cell: ({ session }) => <Approvers run={session} /> },
   { name: 'Outcome', cell: ({ session }) => <Mark look={outcomeLook(session) ?? lookOf(sessionLooks, session.state)} /> },

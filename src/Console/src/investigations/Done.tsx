@@ -1,12 +1,14 @@
 import type { Session } from '../api/shapes'
 import type { RunComment } from '../api/wire'
 import { Visible } from '../design/Command'
-import { timeOfDay } from '../design/Time'
+import { timeOfDay, useNow } from '../design/Time'
 import { PersonName } from '../people/names'
 import { getEventTime } from '../workspace/runSummary'
 import { DoneRun } from './DoneRun'
 import { useCommandsBelow, useTold } from './useInvestigation'
 import { useRuns } from './useNotebook'
+
+const toDay = (at: string | number) => new Date(at).toLocaleDateString('en-GB', { dateStyle: 'medium' })
 
 /** The activity of an investigation. */
 export function Done({ id }: { id: number }) {
@@ -17,6 +19,7 @@ export function Done({ id }: { id: number }) {
 export function Activity({ runs, told = [] }: { runs: readonly Session[]; told?: readonly RunComment[] | undefined }) {
   // A list has neither hosts, times nor output, so each run is read by itself: once, when it has ended.
   const loaded = useRuns(runs.map((run) => run.session_id))
+  const now = useNow(60_000)
   const entries = [
     ...runs.map((listed, index) => ({
       at: loaded[index] ? getEventTime(loaded[index]) : listed.created_at,
@@ -45,8 +48,9 @@ export function Activity({ runs, told = [] }: { runs: readonly Session[]; told?:
       </header>
       {entries.length === 0 && <p className="inside muted">No commands have run yet.</p>}
       <ol className="done">
-        {entries.map(({ at, key, entry }) => (
+        {entries.map(({ at, key, entry }, index) => (
           <li key={key}>
+            {toDay(at) !== toDay(entries[index - 1]?.at ?? now) && <span className="done-day muted small">{toDay(at)}</span>}
             <span className="faint mono small">{timeOfDay(at).slice(0, 5)}</span>
             {entry}
           </li>

@@ -4,7 +4,7 @@ import type { RemovalDependent } from '../api/wire'
 import { Note } from '../design/Mark'
 import { UserText } from '../workspace/UserText'
 
-const maxNamesPerKind = 20
+const maxNamesPerKind = 5
 
 interface DependentsProps {
   collection: 'hosts' | 'kube-clusters' | 'databases' | 'clouds' | 'credentials' | 'runbooks' | 'sources' | 'accounts' | 'notification-channels'
@@ -46,7 +46,12 @@ function Warning({ title, lines }: { title: string; lines: string[] }) {
   if (lines.length === 0) return null
   return (
     <Note tone="wait" icon="waiting">
-      <strong>{title}</strong> <UserText>{`${lines.join('; ')}.`}</UserText>
+      <strong>{title}</strong>
+      {lines.map((line) => (
+        <div key={line}>
+          <UserText>{line}</UserText>
+        </div>
+      ))}
     </Note>
   )
 }
@@ -55,6 +60,7 @@ function listByKind(dependents: readonly RemovalDependent[] = []): string[] {
   return [...new Set(dependents.map(({ kind }) => kind))].map((kind) => {
     const names = dependents.filter((dependent) => dependent.kind === kind).map(({ name }) => name)
     const more = names.length > maxNamesPerKind ? ` and ${names.length - maxNamesPerKind} more` : ''
-    return `${kind} ${names.slice(0, maxNamesPerKind).join(', ')}${more}`
+    const noun = names.length === 1 ? kind : `${kind.replace(/y$/, 'ie')}s`
+    return `${noun} ${names.slice(0, maxNamesPerKind).join(', ')}${more}`
   })
 }
