@@ -55,7 +55,9 @@ public sealed class AwsEndpoint : HttpClientFactory, IDisposable
 
     /// <summary>Sets every option for which the SDK would otherwise ask the instance metadata service or choose another address.</summary>
     public T CreateConfig<T>()
-        where T : ClientConfig, new() => new()
+        where T : ClientConfig, new()
+    {
+        return new()
         {
             ServiceURL = _address.AbsoluteUri,
             AuthenticationRegion = _region,
@@ -66,6 +68,7 @@ public sealed class AwsEndpoint : HttpClientFactory, IDisposable
             MaxErrorRetry = MaxRetries,
             HttpClientFactory = this,
         };
+    }
 
     public override HttpClient CreateHttpClient(IClientConfig clientConfig) => _http;
 
