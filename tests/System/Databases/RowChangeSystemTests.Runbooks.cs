@@ -57,10 +57,25 @@ public sealed partial class RowChangeSystemTests
         (await ReadAsync()).ShouldBe(Original);
     }
 
+    [Fact]
+    public async Task RunbookUpdate_WithReturningAndOutputs_KeepsItsResult_AndIsUndone()
+    {
+        var change = $"id: up, sql: \"{UpgradeFree} RETURNING id\", expect: {{stdout_matches: '^1 row changed$'}}, outputs: [{{name: id, column: id}}]";
+        var check = "sql: \"SELECT 1 WHERE {{steps.up.id}} = 2\", expect: {stdout_matches: '^1 row$'}";
+        var run = await StartRunbookAsync($"{{{change}}}, {{{check}}}");
+        (await RunAsync("approvals", $"{run}", "--as", "approver")).ShouldMatch(@"(?s)can be undone.*- +2 +free\n\+ +2 +pro");
+
+        await ApproveAsync(run, step: 1);
+
+        (await ReadAsync()).ShouldBe(Original.Replace("free", "pro"));
+        await UndoAsync(run);
+        (await ReadAsync()).ShouldBe(Original);
+    }
+
     [Theory]
     [InlineData("sql: UPDATE seats SET account = 2 WHERE account = 1", "no automatic undo ... 30000")]
     [InlineData("sql: UPDATE seats SET account = 2 WHERE account = 1, preview: none", "runs without an undo if")]
-    [InlineData("sql: UPDATE seats SET account = 2 WHERE account = 1, expect: {stdout_matches: '^30000 rows changed'}", "Estimate")]
+    [InlineData("sql: UPDATE seats SET account = 2 WHERE account = 1, expect: {stdout_matches: '^30000 rows changed'}", "no automatic undo ... 30000")]
     public async Task RunbookUpdate_ThatCannotBeSaved_SaysSoAndRuns(string step, string expected)
     {
         await fixture.QueryAsync(AddManySeats);

@@ -72,7 +72,6 @@ internal sealed record SqlSequence(SqlRollbackMode Mode, List<SqlChange> Steps, 
             SqlRollbackMode.Written => $"on_failure: rollback, rollback: {{sql: '{step.Inverse}'}}",
             _ => "on_failure: rollback, rollback: auto",
         };
-        // The writer changes a balance after the approval is requested, so a step that is held to its preview would stop.
-        return $"- {{name: Step {index + 1}, sql: '{step.Sql}', preview: none, {rollback}}}";
+        return $"- {{name: Step {index + 1}, sql: '{step.Sql}', {rollback}}}";
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Model;
@@ -10,6 +11,9 @@ namespace Cavra.Actors.Runbooks.Databases;
 /// <summary>Recognizes the SQL whose rows the worker can preview and save.</summary>
 internal static class RowChangeDetector
 {
+    private static readonly FrozenSet<string> ClockFunctions = SqlVocabulary.CreateSet(
+        "now current_timestamp localtimestamp clock_timestamp statement_timestamp transaction_timestamp sysdate utc_timestamp");
+
     /// <summary>Returns why a step cannot have an automatic preview or rollback in its database, or null.</summary>
     public static string? FindProblem(PlannedStep step, PlannedDatabase database)
     {
@@ -51,15 +55,15 @@ internal static class RowChangeDetector
         return statements.Any(ChangesRows) && statements.All(statement => ChangesRows(statement) || SqlRowScript.IsSettingOrQuery(statement.Text));
     }
 
-    /// <summary>Returns whether the step needs what its statements return, which capturing its rows would replace.</summary>
-    public static bool UsesOwnResult(PlannedStep step)
+    /// <summary>Returns whether a statement selects its rows by the current time, so that others can match whenever it runs.</summary>
+    public static bool SelectsByClock(PlannedStep step)
     {
-        if (step is not { CapturesRows: false, Database: { } database })
+        if (step.Database is not { } database)
             return false;
-        if (step is { Outputs.IsDefaultOrEmpty: false } or { Expect.StdoutMatches: not null })
-            return true;
-        var tokens = SqlTokenizer.Tokenize(step.Command.Argv[0], SqlScript.GetDialect(database.IsPostgres)).Items;
-        return tokens.Any(token => token is { Kind: SqlTokenKind.Word, Text: "returning" });
+        var isPostgres = database.IsPostgres;
+        return SqlScript.Parse(step.Command, isPostgres, out _)
+            .Select(statement => SqlStatementAnalyzer.ListWords(statement.Text, isPostgres))
+            .Any(words => words.SkipWhile(word => word != "where").Any(ClockFunctions.Contains));
     }
 
     private static bool ChangesRows(SqlStatement statement)

@@ -32,8 +32,7 @@ internal sealed class RowUndoRules : IUndoRules, IMissingUndoRules
 
     public Reversal GetReversal(PlannedStep step) => Reversal.Exact;
 
-    public Reversal ForecastOffer(PlannedStep step, RunbookStep source) =>
-        RowChangeDetector.CanTryUnasked(step) && !RowChangeDetector.UsesOwnResult(step) ? Reversal.Exact : Reversal.None;
+    public Reversal ForecastOffer(PlannedStep step, RunbookStep source) => RowChangeDetector.CanTryUnasked(step) ? Reversal.Exact : Reversal.None;
 
     public string? GetScope(PlannedStep step) => step.Database?.Name;
 

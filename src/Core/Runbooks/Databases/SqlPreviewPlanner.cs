@@ -40,7 +40,7 @@ internal sealed class SqlPreviewPlanner : IPreviewPlanner
 
     public bool CanBind(PlannedStep step, RunbookStep source, PreviewContext context) => context.CanBindSingleTarget(step, source)
         && context.EarlierChanges.All(earlier => IsIndependent(step, earlier))
-        && !RowChangeDetector.UsesOwnResult(step);
+        && !RowChangeDetector.SelectsByClock(step);
 
     public PlannedStep? PlanPreview(PlannedStep step, PreviewContext context)
     {

@@ -196,7 +196,9 @@ internal sealed class PostgresSession(SqlStepRequest call, NpgsqlConnection? con
     internal override bool IsTimeout(Exception error) => error is PostgresException { SqlState: PostgresErrorCodes.QueryCanceled };
 
     /// <inheritdoc/>
-    internal override ColumnKind GetColumnKind(DbDataReader reader, int column) => reader.GetDataTypeName(column).Split('(')[0] switch
+    internal override ColumnKind GetColumnKind(DbDataReader reader, int column) => FindColumnKind(reader, column);
+
+    internal static ColumnKind FindColumnKind(DbDataReader reader, int column) => reader.GetDataTypeName(column).Split('(')[0] switch
     {
         "smallint" or "integer" or "bigint" or "numeric" or "real" or "double precision" or "oid" or "xid" or "xid8" or "cid" => ColumnKind.Number,
         "boolean" => ColumnKind.Boolean,

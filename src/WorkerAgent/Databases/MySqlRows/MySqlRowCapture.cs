@@ -33,6 +33,9 @@ internal sealed class MySqlRowCapture
     /// <summary>What <c>ROW_COUNT()</c> would return after the statement, or null if it has not run.</summary>
     internal long? AffectedRows { get; private set; }
 
+    /// <summary>The count on an ordinary connection, which includes the rows that an update has left as they were.</summary>
+    internal long? MatchedRows { get; private set; }
+
     internal static bool Inserts(MySqlChangeSyntax syntax) => syntax.Kind is not (MySqlChangeKind.Update or MySqlChangeKind.Delete);
 
     /// <summary>Makes all checks that need no row, so that no lock is held during them.</summary>
@@ -90,6 +93,8 @@ internal sealed class MySqlRowCapture
         var sides = before.Select(row => new RowChange(row, null)).Concat(after.Select(row => new RowChange(null, row)));
         var change = new TableChange(_table.Definition, RowChange.Pair(sides, _table.Key).FindAll(HasStoredDifference)) { UnseenCascade = _unseen };
         AffectedRows = count;
+        var unchanged = _syntax.Kind is MySqlChangeKind.Update or MySqlChangeKind.Upsert ? before.Count - change.Updated : 0;
+        MatchedRows = count + unchanged;
         var countPerUpdate = Inserts(_syntax) ? 2 : 1;
         return change.Inserted + change.Deleted + (change.Updated * countPerUpdate) == count ? change : null;
     }

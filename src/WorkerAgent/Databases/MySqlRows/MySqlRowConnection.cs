@@ -49,6 +49,13 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
     /// <summary>Runs one of the step's queries to its end, and returns its first rows, as far as they fit on a page.</summary>
     internal async Task<SqlResultTable> QueryExcerptAsync(string title, SqlStatement query)
     {
+        var table = await QueryTableAsync(query, MaxExcerptRows, SqlResultWriter.MaxPageLength);
+        return table with { Title = table.Truncated ? $"{title} (cut off)" : title, Truncated = false };
+    }
+
+    /// <summary>Runs a query to its end, and returns the rows that fit within both limits.</summary>
+    internal async Task<SqlResultTable> QueryTableAsync(SqlStatement query, int maxRows, int maxLength)
+    {
         await using var command = await PrepareAsync(query);
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         var kinds = Enumerable.Range(0, reader.FieldCount).Select(column => session.GetColumnKind(reader, column)).ToList();
@@ -58,18 +65,18 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
         var isCut = false;
         while (await reader.ReadAsync(cancellationToken))
         {
-            isCut |= rows.Count == MaxExcerptRows;
+            isCut |= rows.Count == maxRows;
             if (isCut)
                 continue;
 
             string?[] row = [.. kinds.Select((kind, column) => reader.IsDBNull(column) ? null : session.FormatValue(reader, column, kind))];
             length += row.Sum(value => (long)(value?.Length ?? 0));
-            isCut = length > SqlResultWriter.MaxPageLength;
+            isCut = length > maxLength;
             if (!isCut)
                 rows.Add(row);
         }
 
-        return new(isCut ? $"{title} (cut off)" : title, [.. columns], [.. rows], Continues: false, Truncated: false);
+        return new(null, [.. columns], [.. rows], Continues: false, isCut);
     }
 
     internal async Task<(long Now, long ZoneOffset)> ReadClockAsync()

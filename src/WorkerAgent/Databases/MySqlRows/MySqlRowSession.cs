@@ -21,6 +21,11 @@ internal sealed class MySqlRowSession(
 
     public IReadOnlyList<SqlResultTable> QueryResults { get; private set; } = [];
 
+    public IReadOnlyList<StatementResult> StatementResults { get; private set; } = [];
+
+    /// <summary>The limit for each of <see cref="StatementResults"/>, or null if they are not needed.</summary>
+    internal int? MaxResultRows { get; init; }
+
     internal TimeSpan TransactionTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Whether a change or undo fails if a foreign key is known to lead to a table that the user cannot read.</summary>
@@ -89,11 +94,12 @@ internal sealed class MySqlRowSession(
         var result = await RunTransactionAsync(parts.Exists(part => part.Change is { } change && MySqlRowCapture.Inserts(change)), async connection =>
         {
             var catalog = new MySqlCatalog(connection, RefusesUnseenCascades);
-            var script = new MySqlScriptRunner(connection, catalog, statements, isTrial);
+            var script = new MySqlScriptRunner(connection, catalog, statements, isTrial) { MaxResultRows = MaxResultRows };
             await script.PrepareAsync();
             var (start, zoneOffset) = await connection.ReadClockAsync();
             var changes = await script.ExecuteAsync();
             QueryResults = script.QueryResults;
+            StatementResults = script.StatementResults;
             var clock = new ExecutionClock(start, (await connection.ReadClockAsync()).Now, zoneOffset);
             return await use(new(connection, catalog), [.. changes.Where(each => each.Rows.Count > 0).Select(each => each with { Clock = clock })]);
         });

@@ -15,6 +15,11 @@ internal sealed class MySqlScriptRunner(MySqlRowConnection connection, MySqlCata
 
     internal List<SqlResultTable> QueryResults { get; } = [];
 
+    internal List<StatementResult> StatementResults { get; } = [];
+
+    /// <summary>The limit for each of <see cref="StatementResults"/>, or null to keep only excerpts of queries.</summary>
+    internal int? MaxResultRows { get; init; }
+
     private bool FollowsUntried => _changes.Exists(change => change.IsUntried);
 
     /// <param name="schema">The only schema that <c>USE</c> may select, or null for any.</param>
@@ -37,16 +42,38 @@ internal sealed class MySqlScriptRunner(MySqlRowConnection connection, MySqlCata
     /// <summary>Returns the effect of each change.</summary>
     internal async Task<List<TableChange>> ExecuteAsync()
     {
-        await ForEachAsync((index, statement, part) => part.Kind switch
-        {
-            MySqlPartKind.Change => ChangeAsync(_captures[index]),
-            MySqlPartKind.Setting => SetAsync(statement),
-            MySqlPartKind.Query => QueryAsync(statement),
-            MySqlPartKind.RowCount => CountRowsAsync(_captures[index - 1], part.Name!),
-            _ => Task.CompletedTask,
-        });
+        await ForEachAsync(MaxResultRows is null ? ExecutePartAsync : ExecuteWithResultAsync);
         return _changes;
     }
+
+    private Task ExecutePartAsync(int index, SqlStatement statement, MySqlScriptPart part) => part.Kind switch
+    {
+        MySqlPartKind.Change => ChangeAsync(_captures[index]),
+        MySqlPartKind.Setting => SetAsync(statement),
+        MySqlPartKind.Query => QueryAsync(statement),
+        MySqlPartKind.RowCount => CountRowsAsync(_captures[index - 1], part.Name!),
+        _ => Task.CompletedTask,
+    };
+
+    private async Task ExecuteWithResultAsync(int index, SqlStatement statement, MySqlScriptPart part)
+    {
+        switch (part.Kind)
+        {
+            case MySqlPartKind.Query:
+                StatementResults.Add(new(Table: await connection.QueryTableAsync(statement, MaxResultRows!.Value, RowCapture.MaxBytes)));
+                break;
+            case MySqlPartKind.RowCount:
+                StatementResults.Add(new(Table: CreateCountTable(null, part.Name!, _captures[index - 1].MatchedRows ?? 0)));
+                break;
+            default:
+                await ExecutePartAsync(index, statement, part);
+                StatementResults.Add(new(_captures.GetValueOrDefault(index)?.MatchedRows ?? 0));
+                break;
+        }
+    }
+
+    private static SqlResultTable CreateCountTable(string? title, string column, long count) =>
+        new(title, [new(column, "number")], [[count.ToString(CultureInfo.InvariantCulture)]], Continues: false, Truncated: false);
 
     private async Task ForEachAsync(Func<int, SqlStatement, MySqlScriptPart, Task> run)
     {
@@ -92,8 +119,8 @@ internal sealed class MySqlScriptRunner(MySqlRowConnection connection, MySqlCata
 
     private Task CountRowsAsync(MySqlRowCapture previous, string column)
     {
-        if (previous.AffectedRows?.ToString(CultureInfo.InvariantCulture) is { } count)
-            QueryResults.Add(new(FormatTitle(), [new(column, "number")], [[count]], Continues: false, Truncated: false));
+        if (previous.AffectedRows is { } count)
+            QueryResults.Add(CreateCountTable(FormatTitle(), column, count));
         return Task.CompletedTask;
     }
 

@@ -13,10 +13,13 @@ internal sealed partial record GeneratedTimes(string Effect, ExecutionClock Cloc
     private const int StampDigits = 16;
 
     /// <param name="other">Another execution of the same statements.</param>
-    internal static GeneratedTimes FromChanges(IReadOnlyList<TableChange> changes, IEnumerable<TableChange> other)
+    internal static GeneratedTimes FromChanges(IReadOnlyList<TableChange> changes, IEnumerable<TableChange> other) =>
+        FromMasked(GeneratedValueMasker.Mask(changes, other).ConvertAll(VolatileValueMasker.Mask));
+
+    /// <param name="masked">The changes with generated values masked. Their new values are overwritten.</param>
+    internal static GeneratedTimes FromMasked(List<TableChange> masked)
     {
-        var clock = changes.Select(change => change.Clock).FirstOrDefault();
-        var masked = GeneratedValueMasker.Mask(changes, other);
+        var clock = masked.Select(change => change.Clock).FirstOrDefault();
         var cells = GeneratedValueMasker.ListNewCells(masked).ToList();
         var times =
             from cell in cells

@@ -11,6 +11,9 @@ internal interface IRowSession : IAsyncDisposable
     /// <summary>What the queries among the statements returned in the latest transaction.</summary>
     IReadOnlyList<SqlResultTable> QueryResults { get; }
 
+    /// <summary>The result of each statement in the latest transaction. Empty unless the session was asked to keep them instead.</summary>
+    IReadOnlyList<StatementResult> StatementResults { get; }
+
     /// <summary>Runs the statements twice and rolls them back. Values that differ between the runs are treated as generated.</summary>
     Task<RowPreview> PreviewAsync(IReadOnlyList<SqlStatement> statements, bool rehearsesUndo);
 

@@ -40,14 +40,20 @@ internal sealed class RowCapture(RowTransaction transaction)
 
     internal IReadOnlyList<SqlResultTable> QueryResults { get; private set; } = [];
 
+    internal IReadOnlyList<StatementResult> StatementResults { get; private set; } = [];
+
+    /// <summary>The limit for each of <see cref="StatementResults"/>, or null if they are not needed.</summary>
+    internal int? MaxResultRows { get; init; }
+
     /// <summary>Runs the statements, and returns their changes.</summary>
     internal async Task<List<TableChange>> RunAsync(IEnumerable<SqlStatement> statements)
     {
-        var script = new RowScriptRunner(transaction, [.. statements]);
+        var script = new RowScriptRunner(transaction, [.. statements], MaxResultRows);
         var prepared = await script.PrepareAsync();
         await SetCheckpointAsync();
         var keys = await script.ExecuteAsync(MaxVersions);
         QueryResults = script.QueryResults;
+        StatementResults = script.StatementResults;
         await CollectAsync(keys);
         var clock = await transaction.ReadClockAsync();
         var changes = (await ListChangesAsync()).ConvertAll(change => change with { Clock = clock });

@@ -19,6 +19,9 @@ internal sealed record RowChange(string?[]? Old, string?[]? New)
     /// <summary>Whether this edit of an undo replaces a value that was written after the saved change.</summary>
     internal bool IsOverwriting { get; init; }
 
+    /// <summary>Whether a trigger or function wrote the new values, which can depend on what others have written.</summary>
+    internal bool IsComputed => IsDerived && New is not null;
+
     internal bool IsUpdate => Old is not null && New is not null;
 
     internal bool IsEmpty => Old.AsSpan().SequenceEqual(New) && (Old is null) == (New is null);

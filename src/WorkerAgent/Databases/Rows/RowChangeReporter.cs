@@ -34,8 +34,9 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
 
     /// <summary>Shows a preview, and returns its result with the value that approvals are bound to.</summary>
     /// <param name="computeDigest">Returns the digest of the effect and of the given output.</param>
+    /// <param name="notes">Further lines, which follow from the effect and are therefore not part of the digest.</param>
     internal async Task<StepExecutionResult> CompletePreviewAsync(
-        List<TableChange> changes, List<TableChange> conflicts, List<string> warnings, Func<string, string> computeDigest)
+        List<TableChange> changes, List<TableChange> conflicts, List<string> warnings, Func<string, string> computeDigest, params List<string> notes)
     {
         // The preview that is repeated before the step must not take the place of the step's own result.
         if (!_step.IsPreview)
@@ -43,10 +44,11 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
             if (!await TryWriteRowsAsync(changes, conflicts))
                 throw RowChangeException.ForTooManyBytes();
             warnings.ForEach(context.Results.AddMessage);
+            notes.ForEach(context.Results.AddMessage);
         }
 
         var text = (changes.Count == 0 ? "no changes\n" : FormatCounts(changes)) + string.Concat(warnings.Select(warning => warning + "\n"));
-        var shown = await context.Invocation.WriteOutputAsync(text);
+        var shown = await context.Invocation.WriteOutputAsync(text + string.Concat(notes.Select(note => note + "\n")));
         var tables = changes.SelectMany(change => new[] { change.Table.Name, change.Table.Root }).Select(RowTable.RemoveSchema);
         var effect = SqlEffect.Format(computeDigest(text), changes.Sum(change => change.Rows.Count), tables);
         return new()
@@ -85,7 +87,7 @@ internal sealed class RowChangeReporter(DatabaseStepContext context)
             context.Results.StartTable(table.Title, table.Columns);
             foreach (var row in table.Rows.Take(context.Database.MaxResultRows))
                 await context.Results.TryAddRowAsync(row);
-            if (table.Rows.Length > context.Database.MaxResultRows)
+            if (table.Truncated || table.Rows.Length > context.Database.MaxResultRows)
                 context.Results.MarkTruncated();
         }
     }

@@ -9,16 +9,26 @@ namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 internal sealed class RowChangeSession(
     Func<CancellationToken, Task<NpgsqlConnection>> connect, TimeProvider time, CancellationToken cancellationToken) : IRowSession
 {
-    private const int MaxAttempts = 5;
+    private const int MaxDeadlocks = 5;
+    private const int MaxHurriedAttempts = 10;
+    private const int MaxAttempts = 500;
 
     private readonly CommitResolver _resolver = new(connect, time);
     private readonly List<RowConnection> _connections = [];
 
     internal TimeSpan StatementTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>Whether to give up early on rows that others keep changing, so that a preview promises only what the step can repeat.</summary>
+    internal bool IsHurried { get; init; }
+
     public bool MayHaveCommitted { get; private set; }
 
     public IReadOnlyList<SqlResultTable> QueryResults { get; private set; } = [];
+
+    public IReadOnlyList<StatementResult> StatementResults { get; private set; } = [];
+
+    /// <summary>The limit for each of <see cref="StatementResults"/>, or null if they are not needed.</summary>
+    internal int? MaxResultRows { get; init; }
 
     public Task<RowPreview> PreviewAsync(IReadOnlyList<SqlStatement> statements, bool rehearsesUndo)
     {
@@ -109,22 +119,31 @@ internal sealed class RowChangeSession(
     {
         while (_connections.Count < 2)
             _connections.Add(new(await connect(cancellationToken), cancellationToken));
+        var started = time.GetTimestamp();
+        var deadlocks = 0;
         for (var attempt = 1; ; attempt++)
         {
             try
             {
                 await using var transaction = new RowTransaction(_connections[0], _connections[1]);
                 await transaction.BeginAsync(StatementTimeout);
-                var capture = new RowCapture(transaction);
+                var capture = new RowCapture(transaction) { MaxResultRows = MaxResultRows };
                 var result = await work(capture);
                 QueryResults = capture.QueryResults;
+                StatementResults = capture.StatementResults;
                 return result;
             }
-            catch (PostgresException error)
-                when (attempt < MaxAttempts && error.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected)
+            catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.SerializationFailure && CanRetry(attempt, started))
             {
                 // Another transaction changed one of the rows after the snapshot was taken.
             }
+            catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.DeadlockDetected && deadlocks + 1 < MaxDeadlocks)
+            {
+                deadlocks++;
+            }
         }
     }
+
+    private bool CanRetry(int attempt, long started) =>
+        attempt < (IsHurried ? MaxHurriedAttempts : MaxAttempts) && time.GetElapsedTime(started) < StatementTimeout;
 }

@@ -1,5 +1,7 @@
 using System.Data;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Databases.Connector;
 using Npgsql;
 using NpgsqlTypes;
@@ -50,6 +52,24 @@ internal sealed class RowConnection(NpgsqlConnection connection, CancellationTok
         return new(isCut ? $"{title} (cut off)" : title, [.. columns], [.. rows ?? []], Continues: false, Truncated: false);
     }
 
+    /// <summary>Runs exactly one statement to its end, and returns its count and its first rows.</summary>
+    internal async Task<StatementResult> QueryResultAsync(SqlStatement statement, int maxRows)
+    {
+        await using var command = CreateCommand(statement.Text, statement.Values);
+        await using var reader = await command.ExecuteReaderAsync(CommandBehavior.SequentialAccess, cancellationToken);
+        var kinds = Enumerable.Range(0, reader.FieldCount).Select(column => PostgresSession.FindColumnKind(reader, column)).ToList();
+        var columns = kinds.Select((kind, column) => new SqlResultColumn(reader.GetName(column), kind.ToWireName())).ToList();
+        var rows = await ReadRowsAsync(reader, maxRows, RowCapture.MaxBytes);
+        var isCut = rows is null;
+        while (await reader.ReadAsync(cancellationToken))
+            isCut = true;
+        await reader.NextResultAsync(cancellationToken);
+
+        var values = (rows ?? []).Select(row => row.Zip(kinds, FormatCell).ToArray());
+        var table = columns.Count == 0 ? null : new SqlResultTable(null, [.. columns], [.. values], Continues: false, isCut);
+        return new(reader.RecordsAffected < 0 ? null : reader.RecordsAffected, table);
+    }
+
     internal async Task<List<string>> QueryColumnAsync(string statement, params IEnumerable<string> values) =>
         [.. (await QueryAsync(statement, values)).Select(row => row[0]!)];
 
@@ -89,6 +109,13 @@ internal sealed class RowConnection(NpgsqlConnection connection, CancellationTok
 
     private static string QuoteElement(string? value) =>
         value is null ? "NULL" : $"\"{value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+
+    private static string? FormatCell(string? value, ColumnKind kind) => (kind, value) switch
+    {
+        (ColumnKind.Boolean, "t") => "true",
+        (ColumnKind.Boolean, "f") => "false",
+        _ => value,
+    };
 
     /// <summary>Returns null if the values are too large.</summary>
     private async Task<List<string?[]>?> ReadRowsAsync(NpgsqlDataReader reader, int maxRows, int maxBytes)

@@ -13,7 +13,10 @@ internal sealed record RowPreview(List<TableChange> Sample, IReadOnlyList<TableC
     /// <summary>Why the change runs without the undo that it was offered, or null.</summary>
     internal string? UndoObstacle { get; init; }
 
+    /// <summary>The part of the effect that the step is held to.</summary>
     internal GeneratedTimes Times { get; } = GeneratedTimes.FromChanges(Sample, Repetition);
+
+    internal GeneratedTimes CreateExactTimes() => GeneratedTimes.FromMasked(GeneratedValueMasker.Mask(Sample, Repetition));
 
     /// <summary>Compares two executions, which the arguments perform and roll back.</summary>
     internal static async Task<RowPreview> CreateAsync(

@@ -5,12 +5,15 @@ using Cavra.Actors.Runbooks.StepConnectors.Sql;
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 
 /// <summary>Runs a step's changes to rows, and the settings and queries between them, in their written order.</summary>
-internal sealed class RowScriptRunner(RowTransaction transaction, IReadOnlyList<SqlStatement> statements)
+/// <param name="maxResultRows">The limit for each of <see cref="StatementResults"/>, or null to keep only excerpts of queries.</param>
+internal sealed class RowScriptRunner(RowTransaction transaction, IReadOnlyList<SqlStatement> statements, int? maxResultRows)
 {
     private readonly RowSettings _settings = new(transaction.Writer);
     private readonly SortedDictionary<int, RowStatement> _changes = [];
 
     internal List<SqlResultTable> QueryResults { get; } = [];
+
+    internal List<StatementResult> StatementResults { get; } = [];
 
     /// <summary>Returns the statements that change rows.</summary>
     internal async Task<List<RowStatement>> PrepareAsync()
@@ -20,7 +23,7 @@ internal sealed class RowScriptRunner(RowTransaction transaction, IReadOnlyList<
             if (SqlRowScript.SetsSearchPath(statement.Text))
                 await _settings.ApplyAsync(statement);
             else if (!SqlRowScript.IsSettingOrQuery(statement.Text))
-                _changes[index] = await SqlErrorReporter.TrackAsync(index, RowStatement.PrepareAsync(transaction, statement));
+                _changes[index] = await SqlErrorReporter.TrackAsync(index, RowStatement.PrepareAsync(transaction, statement, maxResultRows > 0));
         }
 
         if (_changes.Count == 0)
@@ -36,16 +39,9 @@ internal sealed class RowScriptRunner(RowTransaction transaction, IReadOnlyList<
         var keys = new List<(RowTable Table, string?[] Row)>();
         foreach (var (index, statement) in statements.Index())
         {
-            if (_changes.TryGetValue(index, out var change))
-            {
-                var rows = await SqlErrorReporter.TrackAsync(index, change.ExecuteAsync(transaction.Writer));
-                keys.AddRange(rows.Select(row => (change.Targets[0], row)));
-            }
-            else if (SqlRowScript.FindSetting(statement.Text) is not null)
-                await _settings.ApplyAsync(statement);
-            else
-                QueryResults.Add(await SqlErrorReporter.TrackAsync(
-                    index, transaction.Writer.QueryExcerptAsync($"Query {QueryResults.Count + 1}", statement.Text, statement.Values)));
+            var execution = maxResultRows is { } maxRows ? ExecuteWithResultAsync(index, statement, maxRows) : ExecuteAsync(index, statement);
+            var rows = await SqlErrorReporter.TrackAsync(index, execution);
+            keys.AddRange(rows.Select(row => (_changes[index].Targets[0], row)));
             if (keys.Count > maxKeys)
                 throw RowChangeException.ForTooManyRows();
         }
@@ -55,6 +51,37 @@ internal sealed class RowScriptRunner(RowTransaction transaction, IReadOnlyList<
             await transaction.Writer.ExecuteAsync("SET CONSTRAINTS ALL IMMEDIATE");
         await _settings.RestoreAsync();
         return keys;
+    }
+
+    private async Task<IEnumerable<string?[]>> ExecuteAsync(int index, SqlStatement statement)
+    {
+        if (_changes.TryGetValue(index, out var change))
+            return await change.ExecuteAsync(transaction.Writer);
+        if (SqlRowScript.FindSetting(statement.Text) is not null)
+            await _settings.ApplyAsync(statement);
+        else
+            QueryResults.Add(await transaction.Writer.QueryExcerptAsync($"Query {QueryResults.Count + 1}", statement.Text, statement.Values));
+        return [];
+    }
+
+    private async Task<IEnumerable<string?[]>> ExecuteWithResultAsync(int index, SqlStatement statement, int maxRows)
+    {
+        if (_changes.TryGetValue(index, out var change))
+        {
+            var (keys, result) = await change.ExecuteWithResultAsync(transaction.Writer, maxRows);
+            StatementResults.Add(result);
+            return keys;
+        }
+
+        if (SqlRowScript.FindSetting(statement.Text) is null)
+        {
+            StatementResults.Add(await transaction.Writer.QueryResultAsync(statement, maxRows));
+            return [];
+        }
+
+        await _settings.ApplyAsync(statement);
+        StatementResults.Add(new());
+        return [];
     }
 
     /// <summary>The names of the columns' types depend on the search path.</summary>

@@ -16,7 +16,8 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
 
     private const string LimitMarker = "cavra: too many rows: ";
 
-    internal static async Task<RowStatement> PrepareAsync(RowTransaction transaction, SqlStatement statement)
+    /// <param name="keepsResult">Whether the rows of the statement's own <c>RETURNING</c> are needed too.</param>
+    internal static async Task<RowStatement> PrepareAsync(RowTransaction transaction, SqlStatement statement, bool keepsResult)
     {
         var plan = await transaction.Writer.QueryColumnAsync($"EXPLAIN (VERBOSE, COSTS OFF, FORMAT JSON)\n{statement.Text}", statement.Values);
         var queries = JsonNode.Parse(plan[0], documentOptions: new() { MaxDepth = 1000 })!.AsArray();
@@ -31,23 +32,53 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
 
         if (queries.Count > 1 || writes is not [var only] || only != queries[0]!["Plan"])
             return new(statement, targets);
-        var wrapped = statement with { Text = Wrap(statement.Text, only, targets[0]) };
+        var wrapped = statement with { Text = Wrap(statement.Text, only, targets[0], keepsResult) };
         return await IsValidAsync(transaction.Writer, wrapped) ? new(wrapped, targets, ReturnsKeys: true) : new(statement, targets);
     }
 
     /// <summary>Runs the statement, and returns rows of its first target in which only the key is set.</summary>
     internal async Task<IEnumerable<string?[]>> ExecuteAsync(RowConnection writer)
     {
-        if (!ReturnsKeys)
-        {
-            await writer.ExecuteAsync(Statement.Text, Statement.Values);
-            return [];
-        }
+        if (ReturnsKeys)
+            return ExpandKeys(await EnforceLimitAsync(writer.QueryAsync(Statement.Text, Statement.Values)));
+        await writer.ExecuteAsync(Statement.Text, Statement.Values);
+        return [];
+    }
 
+    /// <summary>Also returns the result that the statement would have had as it was written.</summary>
+    internal async Task<(IEnumerable<string?[]> Keys, StatementResult Result)> ExecuteWithResultAsync(RowConnection writer, int maxRows)
+    {
+        if (!ReturnsKeys)
+            return ([], await writer.QueryResultAsync(Statement, maxRows));
+        var table = (await EnforceLimitAsync(writer.QueryResultAsync(Statement, int.MaxValue))).Table!;
+        if (table.Truncated)
+            throw RowChangeException.ForTooManyBytes();
+
+        // The key and the check of the limit precede the statement's own columns, and the key follows them again.
+        var keyLength = Targets[0].Key.Length;
+        if (table.Columns.Length == keyLength + 1)
+            return (ExpandKeys(table.Rows), new(table.Rows.Length));
+        var own = (keyLength + 1)..^keyLength;
+        var returned = table with
+        {
+            Columns = table.Columns[own],
+            Rows = [.. table.Rows.Take(maxRows).Select(row => row[own])],
+            Truncated = table.Rows.Length > maxRows,
+        };
+        return (ExpandKeys(table.Rows), new(table.Rows.Length, returned));
+    }
+
+    private IEnumerable<string?[]> ExpandKeys(IEnumerable<string?[]> keys)
+    {
+        var sources = Array.ConvertAll(Targets[0].Columns, column => Array.IndexOf(Targets[0].Key, column.Name));
+        return keys.Select(key => Array.ConvertAll(sources, key.ElementAtOrDefault));
+    }
+
+    private static async Task<T> EnforceLimitAsync<T>(Task<T> execution)
+    {
         try
         {
-            var sources = Array.ConvertAll(Targets[0].Columns, column => Array.IndexOf(Targets[0].Key, column.Name));
-            return (await writer.QueryAsync(Statement.Text, Statement.Values)).Select(key => Array.ConvertAll(sources, key.ElementAtOrDefault));
+            return await execution;
         }
         catch (PostgresException error) when (error.MessageText.Contains(LimitMarker, StringComparison.Ordinal))
         {
@@ -67,15 +98,16 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
         return named;
     }
 
-    private static string Wrap(string text, JsonNode write, RowTable table)
+    private static string Wrap(string text, JsonNode write, RowTable table, bool keepsResult)
     {
+        var returned = keepsResult && write["Output"] is not null ? ", cavra_change.*" : "";
         var keys = table.Key.Select((name, index) => $", {ReadName(write, "Alias")}.{RowConnection.QuoteName(name)} AS cavra_key{index}");
         return $"""
             WITH cavra_change AS (
             {text}
             {(write["Output"] is null ? "RETURNING 1" : "")}{string.Concat(keys)})
             SELECT {string.Concat(table.Key.Select((_, index) => $"cavra_key{index}, "))}
-                CASE WHEN row_number() OVER w > {RowCapture.MaxRows} THEN ('{LimitMarker}' || row_number() OVER w)::int END
+                CASE WHEN row_number() OVER w > {RowCapture.MaxRows} THEN ('{LimitMarker}' || row_number() OVER w)::int END{returned}
             FROM cavra_change WINDOW w AS (ROWS CURRENT ROW)
             """;
     }

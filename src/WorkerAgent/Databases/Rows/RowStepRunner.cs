@@ -1,3 +1,5 @@
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
@@ -19,15 +21,24 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
 
     private string? UndoObstacle => (_step.ApprovedPreview as RowPreview)?.UndoObstacle;
 
+    /// <summary>Whether the step's output must be the same as if its rows had not been saved.</summary>
+    private bool HasPlainOutput => !_step.Planned!.CapturesRows && session.StatementResults.Count > 0;
+
     internal static async Task<StepExecutionResult> RunAsync(DatabaseStepContext context, TimeProvider time, CancellationToken cancellationToken)
     {
         // A preview runs the statements twice, and then their undo. A change that may run unsaved keeps most of its time for that.
-        var timeout = context.Invocation.Step.Timeout / (MayRunUnsaved(context.Invocation.Step) ? 10 : 3);
+        var timeout = context.Invocation.Step.Timeout / (UnsavedRowRunner.MayRunUnsaved(context.Invocation.Step) ? 10 : 3);
         await using IRowSession session = context.Database.IsPostgres
-            ? new RowChangeSession(context.Connections.OpenPostgresAsync, time, cancellationToken) { StatementTimeout = timeout }
+            ? new RowChangeSession(context.Connections.OpenPostgresAsync, time, cancellationToken)
+            {
+                StatementTimeout = timeout,
+                IsHurried = IsOptionalPreview(context.Invocation.Step),
+                MaxResultRows = NeedsStatementResults(context) ? context.Database.MaxResultRows : null,
+            }
             : new MySqlRowSession(context.Connections.OpenMySqlAsync, time, cancellationToken)
             {
                 TransactionTimeout = timeout,
+                MaxResultRows = NeedsStatementResults(context) ? context.Database.MaxResultRows : null,
                 RefusesUnseenCascades = RequiresWholeUndo(context.Invocation.Step),
             };
         var runner = new RowStepRunner(context, session, cancellationToken);
@@ -78,8 +89,20 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
     private static bool RequiresWholeUndo(StepExecution step) =>
         step.Planned!.Undo is null && !UnsavedRowRunner.CanSkipRows(UnsavedRowRunner.FindChange(step));
 
-    /// <summary>Returns whether the step saves its rows for an offered undo, although no preview has shown that it can.</summary>
-    private static bool MayRunUnsaved(StepExecution step) => step is { Planned: { IsDryRun: false, OfferedUndo: not null }, ApprovedPreview: null };
+    private static bool IsOptionalPreview(StepExecution step) =>
+        step is { IsPreview: false, Planned: { IsDryRun: true, Undo: null } } && UnsavedRowRunner.CanSkipRows(UnsavedRowRunner.FindChange(step));
+
+    /// <summary>Returns whether the step returns rows of a change, or has outputs or an expectation that were written for plain SQL.</summary>
+    private static bool NeedsStatementResults(DatabaseStepContext context)
+    {
+        var step = context.Invocation.Step;
+        if (step is not { IsRollback: false, Planned: { IsDryRun: false, Undo: null } planned })
+            return false;
+        var readsOutput = !planned.Outputs.IsDefaultOrEmpty || step.Expect.StdoutMatches is not null;
+        if (readsOutput && !planned.CapturesRows)
+            return true;
+        return SqlStatementAnalyzer.ListWords(step.Command.Argv[0], context.Database.IsPostgres).Contains("returning");
+    }
 
     private async Task<StepExecutionResult> PreviewAsync()
     {
@@ -95,7 +118,9 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
             warnings.Add(UntriedWarning);
         if (preview.UndoObstacle is { } obstacle)
             warnings.Add($"{StepEffect.NoUndoLabel}: {obstacle}");
-        var result = await _reporter.CompletePreviewAsync(preview.Changes, [], warnings, text => ComputeDigest(text, preview.Times));
+        var computed = preview.Changes.Where(change => change.Rows.Any(row => row.IsComputed)).Select(change => change.Table.Root).Distinct();
+        var notes = computed.Select(table => $"Triggers compute values in {table} when the step runs, so those can differ from this preview.");
+        var result = await _reporter.CompletePreviewAsync(preview.Changes, [], warnings, text => ComputeDigest(text, preview), [.. notes]);
         await _reporter.WriteQueryResultsAsync(session.QueryResults);
         var findings = unseen is null ? null : new ChangeFindings { HasSaved = true, Loss = unseen };
         if (preview.UndoObstacle is not null)
@@ -124,17 +149,23 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
         ? !refusal.ExceedsMaxRows && (!refusal.IsTooLarge || change.Preview is not null)
         : SqlErrorReporter.IsMissingPrivilege(error);
 
-    /// <summary>A repeated preview keeps the approved digest if only time has passed.</summary>
-    private string ComputeDigest(string text, GeneratedTimes times)
+    /// <summary>A repeated preview keeps the approved digest if only time has passed. A stored approval can cover computed values too.</summary>
+    private string ComputeDigest(string text, RowPreview preview)
     {
-        var hash = _reporter.ComputeHash(text + times.Effect);
         if (_step.IsPreview && UnsavedRowRunner.FindApprovedDigest(_step)?.Split(';')[0] is { } approved)
         {
-            if (approved.StartsWith(hash, StringComparison.Ordinal) && times.FollowsStamp(approved[hash.Length..], _reporter.ComputeHash))
+            if (IsApproved(approved, text, preview.Times) || IsApproved(approved, text, preview.CreateExactTimes()))
                 return approved;
         }
 
-        return hash + times.FormatStamp(_reporter.ComputeHash);
+        return _reporter.ComputeHash(text + preview.Times.Effect) + preview.Times.FormatStamp(_reporter.ComputeHash);
+    }
+
+    private bool IsApproved(string digest, string text, GeneratedTimes times)
+    {
+        var hash = _reporter.ComputeHash(text + times.Effect);
+        return digest.StartsWith(hash, StringComparison.Ordinal) && (digest == hash + times.FormatStamp(_reporter.ComputeHash)
+            || times.FollowsStamp(digest[hash.Length..], _reporter.ComputeHash));
     }
 
     private async Task<StepExecutionResult> ApplyAsync()
@@ -146,10 +177,22 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
         await StoreOutcomeAsync(saved, outcome);
         if (outcome != CommitOutcome.Committed)
             return RowFailures.FromOutcome(outcome);
+        await WriteResultsAsync(saved);
+        var result = await context.CompleteAsync(FormatOutput(saved, exemptions));
+        if (result.Outcome == StepOutcome.Failed && HasPlainOutput && HasMatchedNoRows(saved))
+            result = RowFailures.MarkUnchanged(result);
+        return _step.Planned!.OfferedUndo is null ? result : result with { Findings = CreateFindings(saved.Changes) };
+    }
+
+    private bool HasMatchedNoRows(SavedRows saved) => saved.Changes.Count == 0 && session.StatementResults.All(each => each.ChangedRows is null or 0);
+
+    private string FormatOutput(SavedRows saved, UndoExemptions exemptions)
+    {
+        if (HasPlainOutput)
+            return string.Concat(session.StatementResults.Select(result => result.Summarize() + "\n"));
         var total = RowChangeReporter.FormatCount(saved.Changes.Sum(change => change.Rows.Count));
         var warnings = string.Concat(exemptions.FormatWarnings().Select(warning => warning + "\n"));
-        var result = await context.CompleteAsync($"{total} changed\n{RowChangeReporter.FormatCounts(saved.Changes)}{warnings}");
-        return _step.Planned!.OfferedUndo is null ? result : result with { Findings = CreateFindings(saved.Changes) };
+        return $"{total} changed\n{RowChangeReporter.FormatCounts(saved.Changes)}{warnings}";
     }
 
     private ChangeFindings CreateFindings(IReadOnlyCollection<TableChange> changes)
@@ -166,7 +209,7 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
         if (isHeld && (_step.ApprovedPreview as RowPreview)?.Matches(saved.Changes) != true)
             return false;
         CheckRowLimit(saved.Changes);
-        if (!MayRunUnsaved(_step))
+        if (!UnsavedRowRunner.MayRunUnsaved(_step))
             CheckUnseenCascades(saved.Changes);
         if (_step.SavedObjects is { } store && saved.Changes.Count > 0 && UndoObstacle is null)
             _savedPosition = await store.AddAsync(saved, cancellationToken);
@@ -183,11 +226,25 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
                 await (outcome == CommitOutcome.Committed
                     ? _step.SavedObjects!.ReplaceAsync(position, saved with { PendingTransaction = null }, CancellationToken.None)
                     : _step.SavedObjects!.RemoveAsync(position, CancellationToken.None));
-            if (outcome == CommitOutcome.Committed && await _reporter.TryWriteRowsAsync(saved.Changes, []))
+        }
+        catch (OrchestratorClientException error)
+        {
+            await context.Invocation.Pump.WriteStatusAsync($"cannot store the result: {error.Message}\n");
+        }
+    }
+
+    private async Task WriteResultsAsync(SavedRows saved)
+    {
+        try
+        {
+            await _reporter.WriteQueryResultsAsync(session.StatementResults.Select(result => result.Table).OfType<SqlResultTable>());
+            if (await _reporter.TryWriteRowsAsync(saved.Changes, []))
                 await _reporter.WriteQueryResultsAsync(session.QueryResults);
         }
         catch (OrchestratorClientException error)
         {
+            // An output must not be taken from a part of its column.
+            context.Results.MarkTruncated();
             await context.Invocation.Pump.WriteStatusAsync($"cannot store the result: {error.Message}\n");
         }
     }

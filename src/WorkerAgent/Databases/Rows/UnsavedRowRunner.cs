@@ -24,6 +24,8 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
 
     private static readonly string[] Verbs = ["delete", "update", "insert"];
     private static readonly UnsavedChange SlowChange = new("the change takes too long to preview", DestroysData: false);
+    private static readonly UnsavedChange LockedRows = new("another transaction has locked the rows", DestroysData: false);
+    private static readonly UnsavedChange BusyRows = new("other transactions keep changing the rows", DestroysData: false);
 
     private readonly StepExecution _step = context.Invocation.Step;
 
@@ -37,6 +39,9 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
 
     /// <summary>Returns whether the change can run without a preview of its rows, and without saving them.</summary>
     internal static bool CanSkipRows(PlannedStep change) => change is { Database.IsUndoOptional: true } or { CapturesRows: false };
+
+    /// <summary>Returns whether the step saves its rows for an offered undo, although no preview has shown that it can.</summary>
+    internal static bool MayRunUnsaved(StepExecution step) => step is { Planned: { IsDryRun: false, OfferedUndo: not null }, ApprovedPreview: null };
 
     /// <summary>Returns the digest of the preview that approvers saw, or null if the change is held to none.</summary>
     internal static string? FindApprovedDigest(StepExecution step)
@@ -52,8 +57,11 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
     {
         if (step is not { IsRollback: false, Planned.Undo: null } || !CanSkipRows(FindChange(step)))
             return null;
-        if (error is OrchestratorClientException && step is { Planned: { IsDryRun: false, OfferedUndo: not null }, ApprovedPreview: null })
+        if (error is OrchestratorClientException && MayRunUnsaved(step))
             return new("the server could not store the rows", DestroysData: false);
+        // Plain SQL waits longer for a lock.
+        if (error is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } && MayRunUnsaved(step))
+            return LockedRows;
         return Describe(error);
     }
 
@@ -65,7 +73,8 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
             new("the write user lacks a privilege to read the rows or to undo the change", DestroysData: false),
         _ when SqlErrorReporter.IsMissingPrivilege(error) => new("the write user cannot read all changed rows", DestroysData: false),
         PostgresException { SqlState: PostgresErrorCodes.QueryCanceled } => SlowChange,
-        MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout } => new("another transaction has locked the rows", DestroysData: false),
+        PostgresException { SqlState: PostgresErrorCodes.SerializationFailure } => BusyRows,
+        MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout } => LockedRows,
         _ => null,
     };
 
