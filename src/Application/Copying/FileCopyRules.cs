@@ -3,6 +3,7 @@ using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -60,7 +61,7 @@ public static class FileCopyRules
     {
         if (command.Secrets is not null)
             errors.Fail("secrets", "cannot be combined with 'download'");
-        if (SqlScript.SplitText(command.Text, isPostgres: true) is not [.. var settings, var last] || SqlExport.Parse(last) is not { } export)
+        if (SqlScript.SplitText(command.Text, SqlEngines.Default) is not [.. var settings, var last] || SqlExport.Parse(last) is not { } export)
         {
             errors.Fail("command", "must end in COPY TABLE TO STDOUT or COPY (QUERY) TO STDOUT with 'download'");
             return (command, copy with { Export = "" });

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Cli.Databases;
 
@@ -18,19 +19,19 @@ internal static class SqlBackslashTranslator
         """;
 
     /// <summary>Replaces backslash commands with SQL, for output to a person.</summary>
-    internal static string Translate(string text, bool isPostgres)
+    internal static string Translate(string text, SqlEngine engine)
     {
         if (SqlScript.IsCheck(new() { Argv = [text.Trim()] }))
             return text;
-        return SqlClientCommands.Translate(text, isPostgres)
+        return SqlClientCommands.Translate(text, engine)
             ?? throw new CliFailureException(SqlClientCommands.UnknownMessage, ExitCodes.Usage);
     }
 
     internal static bool IsDescription(string text) => DescribeRegex.IsMatch(text);
 
     /// <summary>Returns the query for the first table of <c>\d NAME</c>. As with psql, CSV has only the columns, and so has JSON.</summary>
-    internal static string SelectColumns(string text, bool isPostgres) =>
-        SqlClientCommands.Translate(text, isPostgres) is { } sql ? SqlScript.SplitText(sql, isPostgres)[0] : text;
+    internal static string SelectColumns(string text, SqlEngine engine) =>
+        SqlClientCommands.Translate(text, engine) is { } sql ? SqlScript.SplitText(sql, engine)[0] : text;
 
     /// <summary>Returns whether output is expanded after the line, or null if it is not <c>\x</c>.</summary>
     internal static bool? ReadExpanded(string line, bool current) => line.Trim().TrimEnd(';').Split(' ', StringSplitOptions.RemoveEmptyEntries) switch

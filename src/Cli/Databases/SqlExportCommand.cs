@@ -6,6 +6,7 @@ using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Cli.Databases;
 
@@ -20,7 +21,7 @@ internal sealed partial record SqlExportCommand(string Sql, string File)
         if (!text.Contains(@"\copy", StringComparison.OrdinalIgnoreCase))
             return null;
 
-        var terms = new SqlTerms(text, isPostgres: true);
+        var terms = new SqlTerms(text, SqlEngines.Default);
         var position = terms.Words.TakeWhile(word => !CommandRegex().IsMatch(word)).Count();
         if (position == terms.Words.Length)
             return null;
@@ -33,7 +34,7 @@ internal sealed partial record SqlExportCommand(string Sql, string File)
         if (file.Length == 0 || match.Groups["bare"].Value.ToLowerInvariant() is "stdout" or "pstdout" or "program")
             throw CreateUsageError(@"\copy writes only to a file. To print rows, use --csv.");
 
-        if (SqlScript.SplitText($"COPY {export.Source} TO STDOUT {export.Rest[match.Length..]}", isPostgres: true) is not [var statement]
+        if (SqlScript.SplitText($"COPY {export.Source} TO STDOUT {export.Rest[match.Length..]}", SqlEngines.Default) is not [var statement]
             || SqlExport.Parse(statement) is null || (position > 0 && terms.Words[position - 1] != ";"))
             throw CreateUsageError(@"send one \copy at a time, after at most some SET statements.");
         return new(settings + statement, file);

@@ -1,9 +1,10 @@
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Cli.Databases;
 
 /// <summary>Repeats a prompt's <c>SET</c> and <c>USE</c> statements before its later SQL, because each run has a new connection.</summary>
-internal sealed class SqlSessionSettings(bool isPostgres)
+internal sealed class SqlSessionSettings(SqlEngine engine)
 {
     private const int MaxSettings = 20;
 
@@ -17,13 +18,13 @@ internal sealed class SqlSessionSettings(bool isPostgres)
     /// <summary>Returns false, and remembers nothing, unless the text has only settings. <c>RESET</c> forgets them.</summary>
     internal bool TryAdd(string text)
     {
-        var statements = SqlScript.SplitText(text, isPostgres);
+        var statements = SqlScript.SplitText(text, engine);
         if (statements.IsEmpty || statements.Any(statement => FindName(statement) is null))
             return false;
         foreach (var statement in statements)
         {
             var name = FindName(statement)!;
-            var isReset = new SqlTerms(statement, isPostgres).Words[0] == "reset";
+            var isReset = new SqlTerms(statement, engine).Words[0] == "reset";
             _statements.Remove(name);
             if (isReset && name == "all")
                 _statements.Clear();
@@ -42,29 +43,21 @@ internal sealed class SqlSessionSettings(bool isPostgres)
     {
         if (_statements.Count == 0)
             return text;
-        var statements = SqlScript.Parse(new() { Argv = [SqlBackslashTranslator.Translate(text, isPostgres)] }, isPostgres, out _);
+        var statements = SqlScript.Parse(new() { Argv = [SqlBackslashTranslator.Translate(text, engine)] }, engine, out _);
         var texts = _statements.Values.Concat(statements.Select(statement => statement.Text));
-        return statements.IsEmpty ? text : SqlScript.JoinStatements(texts, isPostgres);
+        return statements.IsEmpty ? text : SqlScript.JoinStatements(texts, engine);
     }
 
     private string? FindName(string statement)
     {
-        var words = new SqlTerms(statement, isPostgres).Words;
-        if (words is ["reset", var reset] && (isPostgres || reset == "all"))
+        var words = new SqlTerms(statement, engine).Words;
+        if (words is ["reset", var reset] && engine.Prompt.CanReset(reset))
             return reset;
         // This excludes SET GLOBAL, and expressions that could have another value each time.
-        if (SqlStatementAnalyzer.Classify(statement, isPostgres).Any(kind => kind != SqlStatementKind.NoEffect) || words.Contains("("))
+        if (SqlStatementAnalyzer.Classify(statement, engine).Any(kind => kind != SqlStatementKind.NoEffect) || words.Contains("("))
             return null;
-        return words switch
-        {
-            ["use", _] when !isPostgres => "use",
-            ["set", "statement" or "transaction" or "constraints", ..] => null,
-            // MySQL's assignments can depend on each other, so none replaces another.
-            ["set", _, _, ..] when !isPostgres => (_assignmentCount++).ToString(CultureInfo.InvariantCulture),
-            ["set", "local", ..] => null,
-            ["set", "session", var name, _, ..] => name,
-            ["set", var name, _, ..] => name,
-            _ => null,
-        };
+        if (words is ["set", "statement" or "transaction" or "constraints", ..])
+            return null;
+        return engine.Prompt.FindSettingKey(words, (_assignmentCount++).ToString(CultureInfo.InvariantCulture));
     }
 }

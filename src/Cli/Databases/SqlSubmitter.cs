@@ -4,13 +4,14 @@ using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Cli.Databases;
 
 /// <summary>Starts SQL in a database. Several texts become one run with one approval.</summary>
 internal sealed class SqlSubmitter(string database, string? ticket, string? environment)
 {
-    private bool? _isPostgres;
+    private SqlEngine? _engine;
 
     internal string? Reason { get; init; }
 
@@ -28,16 +29,13 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
     /// <summary>The uploaded secret values of the first text.</summary>
     internal Actors.Databases.SqlSecrets? Secrets { get; init; }
 
-    internal async Task<bool> IsPostgresAsync(ApiCommandContext call) =>
-        _isPostgres ??= (await call.Client.Databases[database].GetAsync(call.CancellationToken)).Engine == "postgresql";
+    internal static SqlEngine GetEngine(string? name) => SqlEngines.FindByScheme(name ?? "") ?? SqlEngines.Default;
 
     internal async Task<CommandRequest> CreateRequestAsync(ApiCommandContext call, IReadOnlyList<string> texts)
     {
-        var steps = texts.SelectMany(SqlInputReader.SplitIntoSteps).ToList();
-        var canSplit = steps.Count > texts.Count && Rollback is null && MaxRows is null && Secrets is null && await IsPostgresAsync(call);
-        var commands = canSplit ? steps : texts;
+        var commands = await SplitIntoStepsAsync(call, texts);
         if ((call.Printer.IsJson || call.Printer.IsCsv) && commands is [var only] && SqlBackslashTranslator.IsDescription(only))
-            commands = [SqlBackslashTranslator.SelectColumns(only, await IsPostgresAsync(call))];
+            commands = [SqlBackslashTranslator.SelectColumns(only, await GetEngineAsync(call))];
         return new()
         {
             Database = database,
@@ -85,6 +83,19 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
 
     private CommandRequestThenItem CreateFollowUp(string sql) =>
         new() { Database = database, Command = sql, Timeout = Timeout, NoRollback = NoRollback, MaxRows = MaxRows };
+
+    private async Task<SqlEngine> GetEngineAsync(ApiCommandContext call) =>
+        _engine ??= GetEngine((await call.Client.Databases[database].GetAsync(call.CancellationToken)).Engine);
+
+    /// <summary>Asks the server for the database's engine only if the answer matters.</summary>
+    private async Task<IReadOnlyList<string>> SplitIntoStepsAsync(ApiCommandContext call, IReadOnlyList<string> texts)
+    {
+        if (Rollback is not null || MaxRows is not null || Secrets is not null)
+            return texts;
+        if (SqlEngines.All.All(engine => texts.SelectMany(engine.Prompt.SplitIntoSteps).Count() == texts.Count))
+            return texts;
+        return [.. texts.SelectMany((await GetEngineAsync(call)).Prompt.SplitIntoSteps)];
+    }
 
     /// <summary>Returns the ticket of the only investigation that the user has joined in the database's environment, if any.</summary>
     private async Task<string?> FindTicketAsync(ApiCommandContext call)

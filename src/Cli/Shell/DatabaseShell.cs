@@ -2,16 +2,17 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Shell;
 
 /// <summary>Interprets SQL and backslash commands. A transaction is sent whole, once it has been typed to its end.</summary>
-internal sealed class DatabaseShell(ShellSettings settings, bool isPostgres) : ShellTarget(settings)
+internal sealed class DatabaseShell(ShellSettings settings, SqlEngine engine) : ShellTarget(settings)
 {
-    private readonly SqlSessionSettings _session = new(isPostgres);
-    private readonly QueuedConnection _connection = new(isPostgres);
-    private readonly SqlLineRewriter _client = new(isPostgres);
+    private readonly SqlSessionSettings _session = new(engine);
+    private readonly QueuedConnection _connection = new(engine);
+    private readonly SqlLineRewriter _client = new(engine);
     private bool _isExpanded;
 
     internal override bool StopsOnError => _client.StopsOnError;
@@ -19,7 +20,7 @@ internal sealed class DatabaseShell(ShellSettings settings, bool isPostgres) : S
     internal override string FormatPrompt(ChangeQueue queue, string queueStatus) => $"{Settings.Target}{queueStatus}=> ";
 
     internal override bool IsComplete(string text) =>
-        SqlInputReader.GetState(_client.AddImplicitBegin(text), isPostgres) is not (SqlInputState.Incomplete or SqlInputState.InTransaction);
+        SqlInputReader.GetState(_client.AddImplicitBegin(text), engine) is not (SqlInputState.Incomplete or SqlInputState.InTransaction);
 
     internal override string Prepare(string text) => _session.Apply(text);
 
@@ -39,7 +40,7 @@ internal sealed class DatabaseShell(ShellSettings settings, bool isPostgres) : S
             _connection.Remember(text);
             return LineResult.Ok;
         }
-        if (needsConnection || queue.Items.Count > 0 || !SqlInputReader.IsQuery(text, isPostgres))
+        if (needsConnection || queue.Items.Count > 0 || !SqlInputReader.IsQuery(text, engine))
             return await EnqueueAsync(call, text, queue);
         var result = await Runner.ReadAsync(call, CreateEntry(text, needsConnection: false));
         RememberSettings(text);
@@ -50,7 +51,7 @@ internal sealed class DatabaseShell(ShellSettings settings, bool isPostgres) : S
     {
         var needsConnection = _connection.IsNeededBy(text, queue);
         var wasJoined = QueuedSql.ShareConnection(queue.Items);
-        foreach (var statement in isPostgres ? SqlInputReader.SplitIntoSteps(text) : [text])
+        foreach (var statement in engine.Prompt.SplitIntoSteps(text))
         {
             var entry = CreateEntry(statement, needsConnection);
             if (wasJoined || needsConnection)
@@ -75,27 +76,27 @@ internal sealed class DatabaseShell(ShellSettings settings, bool isPostgres) : S
 
     private QueuedChange CreateEntry(string text, bool needsConnection)
     {
-        var statements = SqlScript.Parse(new() { Argv = [SqlClientCommands.Translate(text, isPostgres) ?? text] }, isPostgres, out _);
+        var statements = SqlScript.Parse(new() { Argv = [SqlClientCommands.Translate(text, engine) ?? text] }, engine, out _);
         return new(text.ReplaceLineEndings(" "), new() { Database = Settings.Target, Command = Prepare(text), Timeout = Settings.Timeout })
         {
             // Invalid text stays whole, so that the server explains its problem.
-            Sql = new(_session.Statements, [.. statements.Select(statement => statement.Text).DefaultIfEmpty(text)], isPostgres)
+            Sql = new(_session.Statements, [.. statements.Select(statement => statement.Text).DefaultIfEmpty(text)], engine)
             {
                 NeedsConnection = needsConnection,
-                IsAtomic = !_client.SurvivesErrors && SqlStatementAnalyzer.Classify(text, isPostgres).Contains(SqlStatementKind.Begin),
+                IsAtomic = !_client.SurvivesErrors && SqlStatementAnalyzer.Classify(text, engine).Contains(SqlStatementKind.Begin),
             },
         };
     }
 
     private void RememberSettings(string text)
     {
-        foreach (var statement in SqlScript.SplitText(text, isPostgres).Where(_connection.IsRepeatable).Where(_session.TryAdd))
+        foreach (var statement in SqlScript.SplitText(text, engine).Where(_connection.IsRepeatable).Where(_session.TryAdd))
             _connection.Remember(statement);
     }
 
     private void DiscardTransaction(ApiCommandContext call, string text)
     {
-        if (SqlStatementAnalyzer.Classify(text, isPostgres).Any(kind => kind is SqlStatementKind.Immediate or SqlStatementKind.Compound))
+        if (SqlStatementAnalyzer.Classify(text, engine).Any(kind => kind is SqlStatementKind.Immediate or SqlStatementKind.Compound))
             throw CliFailureException.WithCode(ApiError.StateNotKept, "the server would not have rolled back all of this transaction. Nothing was sent.");
         _connection.Forget(text, _session);
         call.Printer.PrintStatus("the transaction was discarded; nothing was sent");
@@ -109,16 +110,16 @@ internal sealed class DatabaseShell(ShellSettings settings, bool isPostgres) : S
 
     private bool TryHandleLocally(ApiCommandContext call, string text)
     {
-        var state = SqlInputReader.GetState(text, isPostgres);
+        var state = SqlInputReader.GetState(text, engine);
         if (text == @"\?")
             call.Printer.WriteLines(SqlBackslashTranslator.Help);
         else if (SqlBackslashTranslator.ReadExpanded(text, _isExpanded) is { } isExpanded)
             _isExpanded = isExpanded;
         else if (text.TrimEnd(';').Split(' ') is [@"\c" or @"\connect", var name])
             RefuseOtherDatabase(name);
-        else if (SqlStatementAnalyzer.ListWords(text, isPostgres) is ["commit" or "rollback", ";"])
+        else if (SqlStatementAnalyzer.ListWords(text, engine) is ["commit" or "rollback", ";"])
             call.Printer.PrintStatus("no transaction is in progress. Queued statements run with :submit, and :drop removes them");
-        else if (text.StartsWith('\\') && SqlClientCommands.Translate(text, isPostgres)?.Trim() is "")
+        else if (text.StartsWith('\\') && SqlClientCommands.Translate(text, engine)?.Trim() is "")
             call.Printer.PrintStatus("this setting has no effect here; to time a query, use EXPLAIN ANALYZE");
         else if (state == SqlInputState.RolledBack)
             DiscardTransaction(call, text);

@@ -21,7 +21,7 @@ internal sealed record FailedStatement(List<QueuedChange> Pending, QueuedChange 
     /// <summary>Returns null unless one typed statement is known to have stopped the run.</summary>
     internal static async Task<FailedStatement?> FindAsync(ApiCommandContext call, SessionView run, List<QueuedChange> entries)
     {
-        if (entries[0].Sql is not { IsPostgres: var isPostgres } || run.Steps.LastOrDefault(step => step.State == "failed") is not { } failed)
+        if (entries[0].Sql is not { Engine: var engine } || run.Steps.LastOrDefault(step => step.State == "failed") is not { } failed)
             return null;
         var isUnchanged = failed is { StepId.Length: > 0 } or { IsUnchanged: true } or { Outcome: "not_run" } or { Effect.Action: "read" };
         if (!isUnchanged || failed.Reason is not ("exit_code" or "expectation_failed") || run.Steps.Any(step => step.Rollback.Outcome.Length > 0))
@@ -39,7 +39,7 @@ internal sealed record FailedStatement(List<QueuedChange> Pending, QueuedChange 
         var result = new FailedStatement([.. pending.Distinct()], found.Entry, found.Position);
         return result with { IsWholeStep = failed.StepId.Length == 0 && result.EndsEntry && own.TrueForAll(other => other.Entry == found.Entry) };
 
-        int Count(IEnumerable<StepView> steps) => steps.Sum(step => SqlScript.Parse(new() { Argv = [step.Command.Text] }, isPostgres, out _).Length);
+        int Count(IEnumerable<StepView> steps) => steps.Sum(step => SqlScript.Parse(new() { Argv = [step.Command.Text] }, engine, out _).Length);
     }
 
     /// <summary>Returns the statement that has stopped a shared connection after some of its changes were committed, or null.</summary>

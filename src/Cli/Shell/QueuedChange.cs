@@ -16,7 +16,7 @@ internal sealed class QueuedChange(string label, CommandOfHandRequest request)
     internal string Effect { get; set; } = "";
 
     /// <summary>Whether it destroys data itself. On a shared connection, its plan is that of the whole queue.</summary>
-    internal bool DestroysData => Plan.Effect.DestroysData && (Sql is null || SqlDataLossDetector.DestroysData(Sql.Text, Sql.IsPostgres));
+    internal bool DestroysData => Plan.Effect.DestroysData && (Sql is null || SqlDataLossDetector.DestroysData(Sql.Text, Sql.Engine));
 
     internal PendingEdit? Edit { get; init; }
 
@@ -47,7 +47,7 @@ internal sealed class QueuedChange(string label, CommandOfHandRequest request)
         combined.Diff = true;
         if (QueuedSql.ShareConnection(changes))
         {
-            combined.Command = SqlScript.JoinStatements(QueuedSql.ListSent(changes).Select(sent => sent.Text), changes[0].Sql!.IsPostgres);
+            combined.Command = SqlScript.JoinStatements(QueuedSql.ListSent(changes).Select(sent => sent.Text), changes[0].Sql!.Engine);
             combined.Rollback = changes[^1].Request.Rollback;
             combined.NoRollback = combined.Rollback is null ? changes.Max(change => change.Request.NoRollback) : null;
         }

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Shell;
@@ -8,7 +9,7 @@ namespace Cavra.Actors.Cli.Shell;
 /// <summary>
 /// Finds the statements that depend on their queue's connection, and refuses those that need what has ended with an earlier one.
 /// </summary>
-internal sealed partial class QueuedConnection(bool isPostgres)
+internal sealed partial class QueuedConnection(SqlEngine engine)
 {
     private readonly HashSet<string> _connectionNames = new(StringComparer.Ordinal);
 
@@ -41,8 +42,7 @@ internal sealed partial class QueuedConnection(bool isPostgres)
         if (entries.Exists(entry => entry.Request.Rollback is not null))
             throw Refuse("this would join the queue into one step, which its written rollback does not cover. Type :rollback last.");
         var statements = entries.SelectMany(entry => entry.Sql!.Statements).ToList();
-        var setsTransaction = statements.Skip(1).SelectMany(Normalize).Any(text => text.StartsWith("set transaction ", StringComparison.Ordinal));
-        if (isPostgres && (setsTransaction || statements.Exists(SqlStatementAnalyzer.IsStandalone)))
+        if (!engine.Prompt.CanShareTransaction(statements))
             throw Refuse("these statements cannot share one transaction. Use :submit first.");
     }
 
@@ -82,9 +82,10 @@ internal sealed partial class QueuedConnection(bool isPostgres)
     /// <summary>Returns each statement as lowercase words with single spaces, and without its strings.</summary>
     private List<string> Normalize(string text) =>
     [
-        .. SqlScript.SplitText(text, isPostgres).Select(statement => new SqlTerms(statement, isPostgres).Words)
+        .. SqlScript.SplitText(text, engine).Select(statement => new SqlTerms(statement, engine).Words)
             .Select(words => string.Join(' ', words.Select(word => word is [.., '\'' or '$'] ? "''" : word.Trim('"', '`'))))
-            .Select(words => words.Replace("@ ", isPostgres ? "" : "@", StringComparison.Ordinal).Replace(": =", ":=", StringComparison.Ordinal)),
+            .Select(words => words.Replace("@ ", engine.Prompt.HasSessionVariables ? "@" : "", StringComparison.Ordinal))
+            .Select(words => words.Replace(": =", ":=", StringComparison.Ordinal)),
     ];
 
     private static BoundedRegex DefinitionRegex => field ??= new(

@@ -1,10 +1,11 @@
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Cli.Shell;
 
 /// <summary>The statements of one entry in a database's queue.</summary>
 /// <param name="Settings">The prompt's settings, which precede them.</param>
-internal sealed record QueuedSql(ImmutableArray<string> Settings, ImmutableArray<string> Statements, bool IsPostgres)
+internal sealed record QueuedSql(ImmutableArray<string> Settings, ImmutableArray<string> Statements, SqlEngine Engine)
 {
     /// <summary>Whether it shares state with other entries, so that the whole queue must be one step.</summary>
     internal bool NeedsConnection { get; init; }
@@ -12,7 +13,7 @@ internal sealed record QueuedSql(ImmutableArray<string> Settings, ImmutableArray
     /// <summary>Whether the database's own client would give up all of the statements if one failed.</summary>
     internal bool IsAtomic { get; init; }
 
-    internal string Text => SqlScript.JoinStatements(Settings.Concat(Statements), IsPostgres);
+    internal string Text => SqlScript.JoinStatements(Settings.Concat(Statements), Engine);
 
     internal static bool ShareConnection(IEnumerable<QueuedChange> entries) => entries.Any(entry => entry.Sql is { NeedsConnection: true });
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.AdHoc;
@@ -74,7 +75,7 @@ internal sealed class ShellCommand
     {
         var database = await call.Client.Databases[settings.Target].GetAsync(call.CancellationToken);
         PrintWelcome(call, settings, database.Name, database.Environment);
-        return new(settings with { Environment = settings.Environment ?? database.Environment }, database.Engine == "postgresql");
+        return new(settings with { Environment = settings.Environment ?? database.Environment }, SqlSubmitter.GetEngine(database.Engine));
     }
 
     private static async Task<HostShell> OpenHostsAsync(ApiCommandContext call, ShellSettings settings)

@@ -1,17 +1,18 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Cli.Shell;
 
 /// <summary>Does the work of a database's own client: it fills in psql's variables, and settles a transaction's savepoints and mode.</summary>
-internal sealed class SqlLineRewriter(bool isPostgres)
+internal sealed class SqlLineRewriter(SqlEngine engine)
 {
     private readonly Dictionary<string, string> _variables = new(StringComparer.Ordinal);
 
     internal bool StopsOnError => IsOn("ON_ERROR_STOP");
 
     /// <summary>Whether an error leaves the other statements of its transaction in effect.</summary>
-    internal bool SurvivesErrors => !isPostgres || IsOn("ON_ERROR_ROLLBACK");
+    internal bool SurvivesErrors => !engine.Prompt.ErrorsAbortTransaction || IsOn("ON_ERROR_ROLLBACK");
 
     /// <summary>Returns false unless the text sets a variable of the client, or autocommit.</summary>
     internal bool TrySet(string text)
@@ -28,11 +29,11 @@ internal sealed class SqlLineRewriter(bool isPostgres)
     {
         if (!_variables.ContainsKey("AUTOCOMMIT") || IsOn("AUTOCOMMIT") || text is ['\\', ..])
             return text;
-        var first = SqlStatementAnalyzer.Classify(text, isPostgres).SkipWhile(kind => kind == SqlStatementKind.NoEffect).Take(1).ToList();
+        var first = SqlStatementAnalyzer.Classify(text, engine).SkipWhile(kind => kind == SqlStatementKind.NoEffect).Take(1).ToList();
         return first is [SqlStatementKind.Transactional or SqlStatementKind.Compound] ? "BEGIN; " + text : text;
     }
 
-    internal string FillVariables(string text) => !isPostgres ? text : VariableRegex.Replace(text, match =>
+    internal string FillVariables(string text) => !engine.Prompt.HasClientVariables ? text : VariableRegex.Replace(text, match =>
     {
         if (!_variables.TryGetValue(match.Groups["name"].Value, out var value))
             return match.Value;
@@ -43,17 +44,17 @@ internal sealed class SqlLineRewriter(bool isPostgres)
     /// <summary>Removes the row changes that a <c>ROLLBACK TO</c> discards. The server refuses a text that this cannot settle.</summary>
     internal string SettleTransaction(string text)
     {
-        var statements = SqlScript.SplitText(text, isPostgres);
+        var statements = SqlScript.SplitText(text, engine);
         var kept = new List<string>();
         foreach (var statement in statements)
         {
-            var words = SqlStatementAnalyzer.ListWords(statement, isPostgres);
-            if (isPostgres && words is ["begin" or "start", ..] && words.Contains("isolation"))
-                kept.AddRange(["BEGIN", "SET TRANSACTION " + string.Join(' ', words.Skip(1).SkipWhile(word => word is "transaction" or "work"))]);
+            var words = SqlStatementAnalyzer.ListWords(statement, engine);
+            if (engine.Prompt.SplitBegin(words) is { } parts)
+                kept.AddRange(parts);
             else if (words is not ["rollback", "to", .., [_, ..] name] || !TryRollBack(kept, name))
                 kept.Add(statement);
         }
-        return kept.SequenceEqual(statements, StringComparer.Ordinal) ? text : SqlScript.JoinStatements(kept, isPostgres);
+        return kept.SequenceEqual(statements, StringComparer.Ordinal) ? text : SqlScript.JoinStatements(kept, engine);
     }
 
     private static BoundedRegex SettingRegex => field ??= new(
@@ -68,7 +69,7 @@ internal sealed class SqlLineRewriter(bool isPostgres)
 
     private bool TryRollBack(List<string> statements, string name)
     {
-        var start = statements.FindLastIndex(other => SqlStatementAnalyzer.ListWords(other, isPostgres) is ["savepoint", var own] && own == name) + 1;
+        var start = statements.FindLastIndex(other => SqlStatementAnalyzer.ListWords(other, engine) is ["savepoint", var own] && own == name) + 1;
         if (start == 0 || !statements.Skip(start).All(IsDiscardable))
             return false;
         statements.RemoveRange(start, statements.Count - start);
@@ -76,6 +77,6 @@ internal sealed class SqlLineRewriter(bool isPostgres)
     }
 
     private bool IsDiscardable(string statement) =>
-        SqlStatementAnalyzer.ListWords(statement, isPostgres) is ["insert" or "update" or "delete" or "select" or "savepoint", ..] words
+        SqlStatementAnalyzer.ListWords(statement, engine) is ["insert" or "update" or "delete" or "select" or "savepoint", ..] words
         && !words.Any(word => word is ['@', ..] or "setval");
 }

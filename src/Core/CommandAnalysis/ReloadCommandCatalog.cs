@@ -27,8 +27,7 @@ internal static partial class ReloadCommandCatalog
 
     private static bool IsSqlReload(AnalyzedCommand command)
     {
-        var isPostgres = command.Program == "psql";
-        var dialect = isPostgres ? SqlDialect.Postgres : SqlDialect.MySql;
+        var dialect = command.Program == "psql" ? SqlDialect.Postgres : SqlDialect.MySql;
         var changes = SqlArgumentExtractor.FindSqlTexts(command.Program, command.Arguments)
             .SelectMany(sql => sql.Text.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
             .Where(statement => !ReadOnlySqlParser.IsReadOnly(statement, dialect)).ToList();

@@ -92,12 +92,12 @@ internal static class SqlArgumentExtractor
         /// <summary>Classifies an argument, and returns the option's value if the same argument holds it.</summary>
         public (SqlClientOptionKind Kind, string? Value) ReadOption(string argument)
         {
-            if (argument is ['-', '-', _, ..] || (Dialect == SqlDialect.Sqlite && argument is ['-', _, ..]))
+            if (argument is ['-', '-', _, ..] || (SqlLetter == '\0' && argument is ['-', _, ..]))
                 return ReadLongOption(argument.TrimStart('-').Split('=', 2));
             var index = argument.StartsWith('-') ? argument.AsSpan().IndexOfAny(ValueLetters + SqlLetter) : -1;
             return index < 0 ? (SqlClientOptionKind.Other, null)
                 : argument[index] == SqlLetter ? (SqlClientOptionKind.Sql, index + 1 < argument.Length ? argument[(index + 1)..] : null)
-                : (argument[index] == 'f' && Dialect == SqlDialect.Postgres ? SqlClientOptionKind.File : SqlClientOptionKind.Other, null);
+                : (argument[index] == 'f' && FileOptions.Contains("file") ? SqlClientOptionKind.File : SqlClientOptionKind.Other, null);
         }
 
         /// <summary>

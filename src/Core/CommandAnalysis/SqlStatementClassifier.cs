@@ -70,13 +70,13 @@ internal static partial class SqlStatementClassifier
 
     /// <summary>psql runs an argument that starts with a backslash as one meta-command, and never as SQL.</summary>
     private static bool IsSingleClientCommand(string sql, SqlDialect dialect) =>
-        dialect == SqlDialect.Postgres && sql.StartsWith('\\') && !sql.StartsWith("\\copy", StringComparison.OrdinalIgnoreCase);
+        dialect.Has(SqlTokenRules.MetaCommands) && sql.StartsWith('\\') && !sql.StartsWith("\\copy", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsHarmlessClientCommand(string line, SqlDialect dialect)
     {
         var name = new string([.. line.TakeWhile(c => !char.IsWhiteSpace(c))]);
         return (HarmlessClientCommands.Contains(name) || name.StartsWith('d')
-                || (dialect == SqlDialect.Postgres && SqlMetaCommandValidator.IsReadOnly("\\" + line, dialect)))
+                || (dialect.Has(SqlTokenRules.MetaCommands) && SqlMetaCommandValidator.IsReadOnly("\\" + line, dialect)))
             && !line.Contains("program", StringComparison.OrdinalIgnoreCase) && !line.AsSpan().ContainsAny('`', '|');
     }
 
@@ -88,9 +88,10 @@ internal static partial class SqlStatementClassifier
         foreach (var token in tokens.Items)
         {
             if (depth == 0 && previous.Matches(";"))
-                areStringsCode = token.Matches("do") || (dialect == SqlDialect.MySql && (token.Matches("prepare") || token.Matches("execute")));
+                areStringsCode = token.Matches("do")
+                    || (dialect.Has(SqlGrammarRules.DynamicSql) && (token.Matches("prepare") || token.Matches("execute")));
             var isCode = token.Kind == SqlTokenKind.DollarString
-                || (token.IsString && (areStringsCode || (dialect == SqlDialect.Postgres && previous.Matches("as"))));
+                || (token.IsString && (areStringsCode || (dialect.Has(SqlGrammarRules.QuotedBodies) && previous.Matches("as"))));
             if (token.Kind == SqlTokenKind.Word || token.Matches(";") || token.Matches("("))
                 words.Add(token.Text);
             else if (token.Kind == SqlTokenKind.ClientCommand && depth > 0)
@@ -112,12 +113,12 @@ internal static partial class SqlStatementClassifier
         for (var i = words.Count - 1; i >= 0; i--)
         {
             var (previous, next) = (i > 0 ? words[i - 1] : ";", i + 1 < words.Count ? words[i + 1] : ";");
-            var isDatabase = next == "database" || (next == "schema" && dialect == SqlDialect.MySql);
+            var isDatabase = next == "database" || (next == "schema" && dialect.Has(SqlGrammarRules.SchemasAreDatabases));
             var kind = words[i] switch
             {
                 "drop" => isDatabase ? DropDatabase : Drop,
                 "replace" when previous == "or" && isDatabase => DropDatabase,
-                "truncate" when next != "(" || dialect == SqlDialect.Postgres => Truncate,
+                "truncate" when next != "(" || !dialect.Has(SqlGrammarRules.TruncateFunction) => Truncate,
                 "delete" when next == "from" || previous == ";" => Delete,
                 "update" when hasSet && !hasWhere && previous is not ("for" or "key" or "do") => UpdateAll,
                 "program" when previous is "to" or "from" => Program,

@@ -5,6 +5,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Databases.Checks;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -113,8 +114,8 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
         var typed = context;
         try
         {
-            if (context.Database.IsPostgres && context.Invocation.Step is { IsRollback: false, Planned.Undo: null })
-                typed = context with { Statements = await PostgresStatementInspector.PrepareRowChangeAsync(context, cancellationToken) };
+            if (context.Invocation.Step is { IsRollback: false, Planned.Undo: null })
+                typed = context with { Statements = await context.Driver.PrepareRowChangeAsync(context, cancellationToken) };
         }
         catch (Exception error) when (error is DbException or OperationCanceledException)
         {
@@ -144,7 +145,8 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
         var database = step.Planned!.Database!;
         var secrets = await SqlSecretValues.LoadAsync(step, cancellationToken);
         await using var route = await StartAsync(invocation, database, cancellationToken);
-        await using var connections = new DatabaseConnectionFactory(step, SqlExplainScript.SelectLogin(step.Command, database), route);
+        var driver = DatabaseDrivers.For(database.GetEngine());
+        await using var connections = driver.CreateConnections(step, SqlExplainScript.SelectLogin(step.Command, database), route);
         using var deadline = new CancellationTokenSource(step.Timeout, time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var started = time.GetTimestamp();
@@ -197,7 +199,7 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
             await invocation.EnsureLease();
             cancellationToken.ThrowIfCancellationRequested();
             return database.Jump is null
-                ? await DatabaseRoute.ForDirectConnectionAsync(database.Endpoint, targets, cancellationToken)
+                ? await DatabaseRoute.ForDirectConnectionAsync(database.FormatEndpoint(), targets, cancellationToken)
                 : DatabaseRoute.ForTunnel(await commands.CreateTunneledTargetAsync(invocation, database.ToHost(), cancellationToken));
         }
         catch (OperationCanceledException)

@@ -1,10 +1,11 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
-using Cavra.Actors.WorkerAgent.Databases.Connector;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 
@@ -16,12 +17,19 @@ internal sealed record DatabaseStepContext(
 {
     internal PlannedDatabase Database => Invocation.Step.Planned!.Database!;
 
+    internal SqlEngine Engine => Database.GetEngine();
+
+    internal DatabaseDriver Driver => DatabaseDrivers.For(Engine);
+
     /// <exception cref="StepStartException">The command is not valid SQL for a step.</exception>
     internal ImmutableArray<SqlStatement> Statements
     {
         get => field.IsDefault ? ParseStatements() : field;
         init;
     }
+
+    /// <summary>Creates connections as another of the database's users, on the step's route.</summary>
+    internal DatabaseConnectionFactory CreateConnections(DatabaseLogin login) => Driver.CreateConnections(Invocation.Step, login, Route);
 
     /// <summary>Opens a session whose notices go to the step's result.</summary>
     internal async Task<SqlSession> OpenSessionAsync(CancellationToken cancellationToken)
@@ -32,7 +40,7 @@ internal sealed record DatabaseStepContext(
         }
         catch (OperationCanceledException)
         {
-            throw new StepStartException(StepReason.Unreachable, $"the step ended before {Database.Endpoint} accepted its connection");
+            throw new StepStartException(StepReason.Unreachable, $"the step ended before {Database.FormatEndpoint()} accepted its connection");
         }
     }
 
@@ -61,7 +69,7 @@ internal sealed record DatabaseStepContext(
     }
 
     private ImmutableArray<SqlStatement> ParseStatements() =>
-        SqlScript.Parse(Invocation.Step.Command, Database.IsPostgres, out var problem) is { IsEmpty: false } statements
-            ? [.. statements.Select(statement => Results.Secrets.Bind(statement, Database.IsPostgres))]
+        SqlScript.Parse(Invocation.Step.Command, Engine, out var problem) is { IsEmpty: false } statements
+            ? [.. statements.Select(statement => Results.Secrets.Bind(statement, Driver))]
             : throw new StepStartException(StepReason.ValueMissing, problem!);
 }

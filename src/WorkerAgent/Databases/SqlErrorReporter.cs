@@ -1,9 +1,8 @@
 using System.Data.Common;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
 using Cavra.Actors.WorkerAgent.Execution;
-using MySqlConnector;
-using Npgsql;
 
 namespace Cavra.Actors.WorkerAgent.Databases;
 
@@ -28,17 +27,15 @@ internal static class SqlErrorReporter
         }
     }
 
-    internal static bool IsMissingPrivilege(Exception error) =>
-        error is DbException { SqlState: "42501" } or MySqlException { Number: 1044 or 1095 or 1142 or 1143 or 1227 or 1370 };
+    internal static SqlErrorKind GetKind(Exception error) => DatabaseDrivers.DescribeError(error)?.Kind ?? SqlErrorKind.Other;
+
+    internal static bool IsMissingPrivilege(Exception error) => GetKind(error) == SqlErrorKind.MissingPrivilege;
+
+    internal static string GetMessage(Exception error) => DatabaseDrivers.DescribeError(error)?.Message ?? error.GetBaseException().Message;
 
     /// <summary>Returns the message of an error in the statement's text, or of a violated constraint, which has only names. Otherwise null.</summary>
-    internal static string? FindMessageWithoutValues(Exception error) => error switch
-    {
-        PostgresException { SqlState: ['4', '2', ..], Position: > 0, Where: null } parsed => "ERROR:  " + parsed.MessageText,
-        PostgresException { SqlState: ['2', '3', ..], TableName: not null, Where: null } violated => "ERROR:  " + violated.MessageText,
-        MySqlException { Number: 1052 or 1054 or 1064 or 1142 or 1143 or 1146 } => "ERROR:  " + error.Message,
-        _ => null,
-    };
+    internal static string? FindMessageWithoutValues(Exception error) =>
+        DatabaseDrivers.DescribeError(error) is { HasNoValues: true } described ? "ERROR:  " + described.Message : null;
 
     /// <summary>Adds the server's message to the result, and returns a failure without values.</summary>
     internal static StepExecutionResult Report(Exception error, SqlResultWriter results)
@@ -50,32 +47,30 @@ internal static class SqlErrorReporter
         if (error is SqlSecretException)
             return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ValueMissing, Detail = error.Message };
         results.FailedStatement ??= error.Data[StatementKey] as int?;
-        results.AddMessage("ERROR:  " + ((error as PostgresException)?.MessageText ?? error.GetBaseException().Message));
+        results.AddMessage("ERROR:  " + GetMessage(error));
         if (error is not DbException { SqlState: not null } refusal)
             return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ConnectionLost, Detail = "the connection to the database failed" };
         return new()
         {
             Outcome = StepOutcome.Failed,
-            Reason = IsTimeout(refusal) ? StepReason.Timeout : StepReason.ExitCode,
+            Reason = GetKind(refusal) == SqlErrorKind.Timeout ? StepReason.Timeout : StepReason.ExitCode,
             ExitCode = 1,
             Detail = $"the database reported {Classify(refusal)}",
         };
     }
 
-    private static bool IsTimeout(DbException error) => error is { SqlState: "57014" } or MySqlException { Number: 1969 or 3024 };
-
     // A function can raise any SQLSTATE, so even the code is not repeated.
-    private static string Classify(DbException error) => error switch
+    private static string Classify(DbException error) => (GetKind(error), error.SqlState) switch
     {
-        _ when IsTimeout(error) => "a statement timeout",
-        { SqlState: "55P03" } or MySqlException { Number: 1205 } => "a lock timeout",
-        _ when IsMissingPrivilege(error) => "a missing privilege",
-        { SqlState: "25006" } => "a write in a read-only transaction. To run the SQL as a change, give it a rollback or say why it has none",
-        { SqlState: "42701" or "42710" or "42P06" or "42P07" } or MySqlException { Number: 1050 or 1060 or 1061 } => "a name that already exists",
-        { SqlState: ['4', '2', ..] } => "a syntax error or an unknown name",
-        { SqlState: ['2', '3', ..] } => "a constraint violation",
-        { SqlState: ['2', '2', ..] } => "an invalid value",
-        { SqlState: ['4', '0', ..] } => "a conflict with another transaction",
+        (SqlErrorKind.Timeout, _) => "a statement timeout",
+        (SqlErrorKind.LockTimeout, _) => "a lock timeout",
+        (SqlErrorKind.MissingPrivilege, _) => "a missing privilege",
+        (SqlErrorKind.DuplicateName, _) => "a name that already exists",
+        (_, "25006") => "a write in a read-only transaction. To run the SQL as a change, give it a rollback or say why it has none",
+        (_, ['4', '2', ..]) => "a syntax error or an unknown name",
+        (_, ['2', '3', ..]) => "a constraint violation",
+        (_, ['2', '2', ..]) => "an invalid value",
+        (_, ['4', '0', ..]) => "a conflict with another transaction",
         _ => "an error",
     };
 }

@@ -2,19 +2,15 @@ using System.Buffers;
 using System.Data;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.Databases.Connector;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Hosts.Copying;
-using Npgsql;
 
 namespace Cavra.Actors.WorkerAgent.Databases;
 
 /// <summary>Streams all rows of a query to the requester's download. They reach neither the step's result nor the worker's disk.</summary>
 internal sealed class SqlExporter(DatabaseStepContext context, SqlSession session, DownloadWriter download)
 {
-    // With row_security off, the server fails instead of leaving rows out. The session's date style is not the server's.
-    private const string PostgresSettingsSql = "SET LOCAL row_security = off; SET LOCAL DateStyle TO DEFAULT";
-
     private static readonly SearchValues<char> QuotedCharacters = SearchValues.Create(",\"\r\n");
 
     internal static async Task<StepExecutionResult> RunAsync(DatabaseStepContext context, TimeProvider time, CancellationToken cancellationToken)
@@ -23,7 +19,7 @@ internal sealed class SqlExporter(DatabaseStepContext context, SqlSession sessio
         var statement = step.Planned!.Copy!.Export!;
         // Policy has seen only the query.
         if (SqlExport.Parse(statement) is not { } export || context.Database.CanWrite
-            || !SqlScript.SplitText(export.Query, context.Database.IsPostgres).SequenceEqual([context.Statements[^1].Text]))
+            || !SqlScript.SplitText(export.Query, context.Engine).SequenceEqual([context.Statements[^1].Text]))
             return StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, "the export does not match the step's query");
 
         var reporter = new TransferReporter(context.Invocation, time);
@@ -38,8 +34,6 @@ internal sealed class SqlExporter(DatabaseStepContext context, SqlSession sessio
         // A driver's other exceptions can quote a value too, so none may reach the worker's log.
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            if (error is PostgresException { Routine: "check_enable_rls" })
-                context.Results.AddMessage(@"HINT:  To export only the rows that the read user sees, write SET row_security = on; before \copy.");
             var failure = runner.ReportError(error);
             return failure with { Detail = $"{failure.Detail}; nothing was exported" };
         }
@@ -60,34 +54,11 @@ internal sealed class SqlExporter(DatabaseStepContext context, SqlSession sessio
     private async Task ExportAsync(SqlStatementRunner runner, SqlExport export, CancellationToken cancellationToken)
     {
         await runner.BeginAsync(cancellationToken);
-        if (session is PostgresSession)
-            await session.ExecuteAsync(PostgresSettingsSql, cancellationToken);
-        foreach (var setting in context.Statements[..^1])
-        {
-            await runner.RunAsync(setting, cancellationToken);
-            if (session is PostgresSession)
-                await session.ExecuteAsync("SET TRANSACTION READ ONLY", cancellationToken);
-        }
-
-        if (session is not PostgresSession postgres)
-        {
-            await WriteCsvAsync(hasHeader: export.Options.Contains("header"), cancellationToken);
+        if (await runner.Adapter.TryExportAsync(export, runner, download, cancellationToken))
             return;
-        }
-
-        // The driver rejects a statement that starts with a comment.
-        await using var rows = await postgres.BeginExportAsync($"COPY {export.Source} TO{export.Rest}", export.IsBinary, cancellationToken);
-        try
-        {
-            await download.CopyFromAsync(rows, cancellationToken);
-        }
-        catch (Exception error) when (error is OperationCanceledException or Channel.OrchestratorClientException)
-        {
-            // Closing the stream alone would receive all remaining rows.
-            if (session.IsOpen)
-                await ((NpgsqlRawCopyStream)rows).CancelAsync();
-            throw;
-        }
+        foreach (var setting in context.Statements[..^1])
+            await runner.RunAsync(setting, cancellationToken);
+        await WriteCsvAsync(hasHeader: export.Options.Contains("header"), cancellationToken);
     }
 
     private async Task WriteCsvAsync(bool hasHeader, CancellationToken cancellationToken)
@@ -105,7 +76,7 @@ internal sealed class SqlExporter(DatabaseStepContext context, SqlSession sessio
         }
         catch (Exception error) when (error is OperationCanceledException or Channel.OrchestratorClientException)
         {
-            await SqlStatementRunner.AbandonAsync(command, reader);
+            await StatementSender.AbandonAsync(command, reader);
             throw;
         }
 

@@ -1,12 +1,11 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
-using Cavra.Actors.WorkerAgent.Databases.Connector;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
 using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Databases;
@@ -21,9 +20,9 @@ internal sealed partial class SqlSecretValues(IReadOnlyDictionary<string, string
     /// <summary>A server shortens the values in its messages, so any part of this length counts.</summary>
     private const int MinPartLength = 4;
 
-    private const string MySqlModeSql = "SELECT CONCAT(@@sql_mode LIKE '%NO_BACKSLASH_ESCAPES%', LEFT(@@character_set_client, 4))";
-
     internal bool IsEmpty => values.Count == 0;
+
+    internal string this[string name] => values[name];
 
     /// <exception cref="StepStartException">The values have expired, or are not the approved ones.</exception>
     internal static async Task<SqlSecretValues> LoadAsync(StepExecution step, CancellationToken cancellationToken)
@@ -50,32 +49,7 @@ internal sealed partial class SqlSecretValues(IReadOnlyDictionary<string, string
         }
     }
 
-    /// <summary>Inserts the values. On MySQL they become parameters, and a statement that takes none waits for <see cref="QuoteAsync"/>.</summary>
-    internal SqlStatement Bind(SqlStatement statement, bool isPostgres)
-    {
-        if (IsEmpty || (!isPostgres && SqlSecretReferences.ManagesAccount(statement.Text, isPostgres)))
-            return statement;
-        if (isPostgres)
-            return statement with { Text = SqlSecretReferences.Replace(statement.Text, isPostgres, name => $" E'{EscapeForPostgres(values[name])}' ") };
-        var text = SqlSecretReferences.Replace(statement.Text, isPostgres, _ => " ? ");
-        return text == statement.Text ? statement : AddMySqlParameters(statement) with { Text = text };
-    }
-
-    /// <summary>Inserts the values that are left in a MySQL statement, quoted as the session reads them at this moment.</summary>
-    internal async Task<SqlStatement> QuoteAsync(SqlStatement statement, SqlSession session, CancellationToken cancellationToken)
-    {
-        if (IsEmpty || !SqlSecretReferences.ManagesAccount(statement.Text, isPostgres: false))
-            return statement;
-        // In a character set such as GBK, a backslash can become part of the character before it.
-        var backslash = await session.QueryAsync(new(MySqlModeSql, []), cancellationToken) switch
-        {
-            ["0utf8"] => @"\\",
-            ["1utf8"] => @"\",
-            _ => throw new SqlSecretException("a secret value needs a session whose character set is UTF-8"),
-        };
-        var text = SqlSecretReferences.Replace(statement.Text, isPostgres: false, name => $" '{EscapeForMySql(values[name], backslash)}' ");
-        return statement with { Text = text };
-    }
+    internal SqlStatement Bind(SqlStatement statement, DatabaseDriver driver) => IsEmpty ? statement : driver.BindSecrets(statement, this);
 
     internal string? MaskValue(string? text) =>
         values.Values.Aggregate(text, (masked, value) => masked?.Replace(value, Mask, StringComparison.Ordinal));
@@ -100,26 +74,8 @@ internal sealed partial class SqlSecretValues(IReadOnlyDictionary<string, string
         return HashRegex().Replace(masked.ToString(), Mask);
     }
 
-    /// <summary>Puts the values among the parameters that the statement has from other inputs.</summary>
-    private SqlStatement AddMySqlParameters(SqlStatement statement)
-    {
-        foreach (var (index, name) in SqlSecretReferences.ListMySqlValues(statement.Text).Index())
-        {
-            if (name is null)
-                continue;
-            var types = statement.Types.IsEmpty ? statement.Types : statement.Types.Insert(index, InputType.String);
-            statement = statement with { Values = statement.Values.Insert(index, values[name]), Types = types };
-        }
-
-        return statement;
-    }
-
-    /// <summary>The last is how MySQL prints a text that a column's character set cannot hold.</summary>
-    private static string[] ListForms(string value) =>
-    [
-        value, EscapeForPostgres(value), EscapeForMySql(value, @"\\"),
-        string.Concat(Encoding.UTF8.GetBytes(value).Select(code => char.IsAscii((char)code) ? $"{(char)code}" : $@"\x{code:X2}")),
-    ];
+    private static IEnumerable<string> ListForms(string value) =>
+        DatabaseDrivers.All.SelectMany(driver => driver.ListSecretForms(value)).Prepend(value);
 
     private static void MarkParts(string text, string form, bool[] isSecret)
     {
@@ -132,13 +88,6 @@ internal sealed partial class SqlSecretValues(IReadOnlyDictionary<string, string
                 Array.Fill(isSecret, true, start, length);
         }
     }
-
-    /// <summary>The result has only letters, digits and escapes, so that no setting or encoding can end the string early.</summary>
-    private static string EscapeForPostgres(string value) => string.Concat(value.EnumerateRunes().Select(
-        rune => rune.IsAscii && Rune.IsLetterOrDigit(rune) ? rune.ToString() : FormattableString.Invariant($@"\U{rune.Value:X8}")));
-
-    private static string EscapeForMySql(string value, string backslash) =>
-        value.Replace(@"\", backslash, StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal);
 
     [GeneratedRegex(@"[0-9A-Fa-f]{32,}|\$[0-9a-z-]{1,12}\$[^\s'"")]{16,}|0x[0-9a-f]{2}\b", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex HashRegex();

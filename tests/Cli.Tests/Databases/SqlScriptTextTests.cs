@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines.MySql;
 
 namespace Cavra.Actors.Cli.Tests.Databases;
 
@@ -15,10 +16,10 @@ public sealed class SqlScriptTextTests
     [InlineData("DELIMITER //\nCREATE PROCEDURE p() BEGIN DO 1; END//\nDELIMITER;\nDO 2;", "CREATE PROCEDURE p() BEGIN DO 1; END|DO 2")]
     public void Delimiter_KeepsOnlyProgramsWhole_AlsoAfterTheStatementsAreJoined(string script, string expected)
     {
-        var statements = SqlScript.SplitText(script, isPostgres: false);
+        var statements = SqlScript.SplitText(script, MySqlEngine.Instance);
 
         string.Join('|', statements).ShouldBe(expected);
-        SqlScript.SplitText(SqlScript.JoinStatements(statements, isPostgres: false), isPostgres: false).ShouldBe(statements);
+        SqlScript.SplitText(SqlScript.JoinStatements(statements, MySqlEngine.Instance), MySqlEngine.Instance).ShouldBe(statements);
     }
 
     [Theory]
@@ -26,7 +27,7 @@ public sealed class SqlScriptTextTests
     [InlineData("DELIMITER //\nCREATE PROCEDURE p() BEGIN DO 1; END //", false)]
     [InlineData("DELIMITER //\nCREATE PROCEDURE p() BEGIN DO 1; END //\nDELIMITER ;", true)]
     public void Prompt_InsideDelimiterLines_WaitsForTheLastOne(string typed, bool isComplete) =>
-        SqlInputReader.GetState(typed, isPostgres: false).ShouldBe(isComplete ? SqlInputState.Complete : SqlInputState.Incomplete);
+        SqlInputReader.GetState(typed, MySqlEngine.Instance).ShouldBe(isComplete ? SqlInputState.Complete : SqlInputState.Incomplete);
 
     [Theory]
     [InlineData("COPY (SELECT 1) TO PROGRAM 'id'")]

@@ -19,7 +19,7 @@ public sealed class ConnectorCommandTests
     {
         var call = SqlStepRequest.Parse(["--transaction", "postgresql://app@db-1/shop", "UPDATE a SET b = $1", "x; DROP TABLE a", ";", "SELECT 1"], out _)!;
 
-        (call.InTransaction, call.Port, call.IsPostgres).ShouldBe((true, 5432, true));
+        (call.InTransaction, call.Port, call.Engine.Name).ShouldBe((true, 5432, "postgresql"));
         call.Statements.Select(s => (s.Text, s.Values.Length)).ShouldBe([("UPDATE a SET b = $1", 1), ("SELECT 1", 0)]);
     }
 

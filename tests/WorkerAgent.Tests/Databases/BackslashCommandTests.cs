@@ -1,5 +1,8 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
+using Cavra.Actors.Runbooks.Databases.Engines.MySql;
+using Cavra.Actors.Runbooks.Databases.Engines.Postgres;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.WorkerAgent.Tests.Databases.MySqlRows;
 
@@ -48,7 +51,7 @@ public sealed partial class BackslashCommandTests(MySqlServers servers) : IClass
 
         foreach (var command in new[] { @"\d orders", @"\d users", @"\d items", @"\d items_1", @"\d large", @"\d+ large", @"\d+ kept" })
         {
-            var lines = (await RunAsync(Translate(command, isPostgres: true))).Split('\n').Select(ListWords).ToList();
+            var lines = (await RunAsync(Translate(command, PostgresEngine.Instance))).Split('\n').Select(ListWords).ToList();
             var facts = (await RunAsync(command)).Split('\n').Skip(2)
                 .Where(line => !line.EndsWith(':') && !line.Contains("Access method", StringComparison.Ordinal))
                 .Where(line => !line.StartsWith("Partition constraint", StringComparison.Ordinal));
@@ -57,9 +60,9 @@ public sealed partial class BackslashCommandTests(MySqlServers servers) : IClass
                 lines.Exists(line => line.IsSupersetOf(words)).ShouldBeTrue($"{command}: {string.Join(' ', words)}");
         }
 
-        (await RunAsync(Translate(@"\d+ orders", isPostgres: true))).ShouldContain("|total|numeric(10,2)|NO|0|main|With tax");
+        (await RunAsync(Translate(@"\d+ orders", PostgresEngine.Instance))).ShouldContain("|total|numeric(10,2)|NO|0|main|With tax");
         foreach (var command in new[] { @"\dt", @"\d" })
-            ListNames(await RunAsync(Translate(command, isPostgres: true))).ShouldBe(ListNames(await RunAsync(command)), command);
+            ListNames(await RunAsync(Translate(command, PostgresEngine.Instance))).ShouldBe(ListNames(await RunAsync(command)), command);
 
         Task<string> RunAsync(string script) => server.RunPsqlAsync("writer", $"\\set QUIET on\n\\pset format unaligned\n{script}\n");
 
@@ -88,14 +91,14 @@ public sealed partial class BackslashCommandTests(MySqlServers servers) : IClass
         (await RunAsync(@"\d")).ShouldContain($"{database.Name}|large");
 
         async Task<string> RunAsync(string command) =>
-            string.Join('\n', (await database.QueryAsync(Translate(command, isPostgres: false))).Select(row => string.Join('|', row)));
+            string.Join('\n', (await database.QueryAsync(Translate(command, MySqlEngine.Instance))).Select(row => string.Join('|', row)));
     }
 
-    private static string Translate(string command, bool isPostgres)
+    private static string Translate(string command, SqlEngine engine)
     {
-        var sql = SqlClientCommands.Translate(command, isPostgres).ShouldNotBeNull();
-        SqlScript.SplitText(sql, isPostgres).ShouldAllBe(statement => SqlScript.IsProvenRead(statement, isPostgres));
-        SqlDataLossDetector.DestroysData(sql, isPostgres).ShouldBeFalse();
+        var sql = SqlClientCommands.Translate(command, engine).ShouldNotBeNull();
+        SqlScript.SplitText(sql, engine).ShouldAllBe(statement => SqlScript.IsProvenRead(statement, engine));
+        SqlDataLossDetector.DestroysData(sql, engine).ShouldBeFalse();
         return sql;
     }
 

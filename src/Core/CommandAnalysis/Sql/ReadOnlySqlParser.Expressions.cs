@@ -27,18 +27,14 @@ internal sealed partial class ReadOnlySqlParser
 
     private bool TryConsumeBinaryOperator()
     {
-        if (TryConsumeAny(_vocabulary.Operators) || TryConsumeAny("and", "or", "escape") || (IsMySql && TryConsumeAny("div", "mod", "xor"))
+        if (TryConsumeAny(_vocabulary.Operators) || TryConsumeAny("and", "or", "escape")
             || TryConsumeSequence("is", "distinct", "from") || TryConsumeSequence("is", "not", "distinct", "from")
-            || (IsPostgres && TryConsumeSequence("at", "time", "zone")))
+            || (Has(SqlGrammarRules.TimeZones) && TryConsumeSequence("at", "time", "zone")))
             return true;
         var start = _position;
         SkipOptional("not");
-        if (TryConsumeAny("like", "between") || _dialect switch
-        {
-            SqlDialect.Postgres => TryConsume("ilike") || TryConsumeSequence("similar", "to"),
-            SqlDialect.MySql => TryConsumeAny("regexp", "rlike"),
-            _ => TryConsumeAny("glob", "regexp"),
-        })
+        if (TryConsumeAny("like", "between") || TryConsumeAny(_vocabulary.PatternOperators)
+            || (Has(SqlGrammarRules.SimilarTo) && TryConsumeSequence("similar", "to")))
             return true;
         _position = start;
         return false;
@@ -52,11 +48,11 @@ internal sealed partial class ReadOnlySqlParser
                 TryConsume("in") || TryConsumeSequence("not", "in") ? ParseParenthesized(ParseSubqueryOrExpressions)
                 : Current.Matches("is") && !Peek(1).Matches("distinct") && !Peek(2).Matches("distinct") ? ParseTruthTest()
                 : TryConsume("collate") ? AdvanceIf(Current.IsName)
-                : !IsMySql && TryConsumeAny("isnull", "notnull") ? true
-                : IsPostgres && TryConsume("::") ? ParseTypeName()
-                : IsPostgres && TryConsume("[") ? ParseExpression() && (!TryConsume(":") || ParseExpression()) && TryConsume("]")
+                : Has(SqlGrammarRules.NullTests) && TryConsumeAny("isnull", "notnull") ? true
+                : Has(SqlGrammarRules.CastOperator) && TryConsume("::") ? ParseTypeName()
+                : Has(SqlGrammarRules.Arrays) && TryConsume("[") ? ParseExpression() && (!TryConsume(":") || ParseExpression()) && TryConsume("]")
                 // Accept only `.*`, because PostgreSQL treats `(x).f` as a call to the function `f`.
-                : IsPostgres && TryConsumeSequence(".", "*") ? true
+                : Has(SqlGrammarRules.AttributeCalls) && TryConsumeSequence(".", "*") ? true
                 : null;
             if (isParsed != true)
                 return isParsed is null;
@@ -68,7 +64,7 @@ internal sealed partial class ReadOnlySqlParser
     private bool ParseOperand()
     {
         while (Current.Matches("not") || Current.Matches("-") || Current.Matches("+") || Current.Matches("~")
-            || (IsMySql && (Current.Matches("!") || Current.Matches("binary"))))
+            || (Has(SqlGrammarRules.PrefixOperators) && (Current.Matches("!") || Current.Matches("binary"))))
             _position++;
         if (AdvanceIf(Current.Kind == SqlTokenKind.Value || Current.IsString) || (AllowsRowChanges && TryConsume("default")))
             return true;
@@ -78,13 +74,13 @@ internal sealed partial class ReadOnlySqlParser
             return ParseCaseExpression();
         if (Peek(1).Matches("(") && TryConsume("cast"))
             return ParseParenthesized(() => ParseExpression() && TryConsume("as") && ParseTypeName());
-        if (Peek(1).Matches("(") && (TryConsume("exists") || (IsPostgres && TryConsumeAny("any", "all", "some", "array", "row"))))
+        if (Peek(1).Matches("(") && (TryConsume("exists") || (Has(SqlGrammarRules.Arrays) && TryConsumeAny("any", "all", "some", "array", "row"))))
             return ParseParenthesized(ParseSubqueryOrExpressions);
-        if (IsMySql && Peek(1).Matches("(") && IsAtQuery(2) && TryConsumeAny("any", "all", "some"))
+        if (Has(SqlGrammarRules.QuantifiedSubqueries) && Peek(1).Matches("(") && IsAtQuery(2) && TryConsumeAny("any", "all", "some"))
             return ParseParenthesized(ParseQuery);
-        if (IsPostgres && TryConsumeSequence("array", "["))
+        if (Has(SqlGrammarRules.Arrays) && TryConsumeSequence("array", "["))
             return (Current.Matches("]") || ParseExpressionList()) && TryConsume("]");
-        if (IsMySql && TryConsume("interval"))
+        if (Has(SqlGrammarRules.IntervalExpressions) && TryConsume("interval"))
             return ParseExpression() && TryConsumeAny(TimeUnits);
         return IsAtFunctionCall() ? ParseFunctionCall() && ParseAggregateClauses() : ParseColumnOrTypedLiteral();
     }
@@ -109,7 +105,7 @@ internal sealed partial class ReadOnlySqlParser
         var name = Current;
         if (!ParseIdentifier())
             return false;
-        if (IsPostgres && name.Matches("timestamp"))
+        if (Has(SqlGrammarRules.TimeZones) && name.Matches("timestamp"))
             SkipTimeZone();
         if (AdvanceIf(Current.IsString))
         {
@@ -120,7 +116,7 @@ internal sealed partial class ReadOnlySqlParser
         while (TryConsume(".") && !TryConsume("*"))
         {
             // With sql_mode=ORACLE, MariaDB advances a sequence at s.nextval.
-            if (!Current.IsName || (IsMySql && Current.Text.Equals("nextval", StringComparison.OrdinalIgnoreCase)))
+            if (!Current.IsName || (Has(SqlGrammarRules.SequenceColumns) && Current.Text.Equals("nextval", StringComparison.OrdinalIgnoreCase)))
                 return false;
             _qualifiedColumns.Add((name.Text, Current.Text));
             name = _tokens[_position++];
@@ -152,7 +148,8 @@ internal sealed partial class ReadOnlySqlParser
     private bool ParseFunctionCall()
     {
         // Allow `sys.format_bytes`, which is the same formatting function that MySQL 8 has built in.
-        if ((IsPostgres && Current.Matches("pg_catalog")) || (IsMySql && Current.Matches("sys") && Peek(2).Matches("format_bytes")))
+        if ((Has(SqlGrammarRules.CatalogFunctions) && Current.Matches("pg_catalog"))
+            || (Has(SqlGrammarRules.SysFunctions) && Current.Matches("sys") && Peek(2).Matches("format_bytes")))
             _position += Peek(1).Matches(".") ? 2 : 0;
         var name = Current.Text;
         return (TryConsumeAny(_vocabulary.Functions) || TryConsumeRowChangeFunction())
@@ -178,12 +175,12 @@ internal sealed partial class ReadOnlySqlParser
         return ParseCommaSeparatedList(ParseArgument)
             && (function is not ("extract" or "substring" or "substr" or "trim") || !TryConsume("from")
                 || (ParseExpression() && (!TryConsume("for") || ParseExpression())))
-            && ParseOrderBy() && (!IsMySql || !TryConsume("separator") || TryConsumeKind(SqlTokenKind.String));
+            && ParseOrderBy() && (!Has(SqlGrammarRules.Separators) || !TryConsume("separator") || TryConsumeKind(SqlTokenKind.String));
     }
 
     private bool ParseArgument()
     {
-        if (IsPostgres && Peek(1).Matches("=>") && ParseIdentifier())
+        if (Has(SqlGrammarRules.NamedArguments) && Peek(1).Matches("=>") && ParseIdentifier())
             _position++;
         return ParseExpression();
     }

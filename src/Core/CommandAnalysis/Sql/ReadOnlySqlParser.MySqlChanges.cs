@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using Cavra.Actors.Databases;
 
 namespace Cavra.Actors.CommandAnalysis.Sql;
@@ -6,10 +5,6 @@ namespace Cavra.Actors.CommandAnalysis.Sql;
 /// <summary>The grammar of MySQL statements that change one table and have no other effect. It records where their parts are.</summary>
 internal sealed partial class ReadOnlySqlParser
 {
-    private static readonly FrozenSet<string> MySqlChangeFunctions = SqlVocabulary.CreateSet(
-        "values json_set json_insert json_replace json_remove json_merge_patch json_array_append json_search from_base64 to_base64 uuid",
-        "inet6_aton inet6_ntoa addtime subtime makedate regexp_instr uuid_to_bin bin_to_uuid");
-
     private readonly List<(string? Qualifier, string Column, Range? Value)> _assignments = [];
 
     private string Source { get; init; } = "";

@@ -9,10 +9,10 @@ internal sealed partial class ReadOnlySqlParser
 
     private bool ParsePlanRequest()
     {
-        var hasOptions = IsPostgres ? TryConsume("explain") && ParseExplainOptions() : ParseMySqlPlanOptions();
+        var hasOptions = Has(SqlGrammarRules.DescribeStatements) ? ParseMySqlPlanOptions() : TryConsume("explain") && ParseExplainOptions();
         if (!hasOptions || Enumerable.Range(0, _position).Any(EnablesAnalyze))
             return false;
-        var isParsed = IsPostgres ? ParseQuery() : ParseMySqlChange();
+        var isParsed = Has(SqlGrammarRules.DescribeStatements) ? ParseMySqlChange() : ParseQuery();
         return isParsed && Current.Kind == SqlTokenKind.End && !HasAttributeStyleFunctionCall();
     }
 

@@ -21,7 +21,8 @@ internal sealed partial class ReadOnlySqlParser
     private bool HasAttributeStyleFunctionCall()
     {
         var columns = _qualifiedColumns.ToLookup(c => c.Qualifier, c => c.Column, StringComparer.Ordinal);
-        return IsPostgres && _tableFunctions.Exists(f => columns[f.Alias].Any(c => !f.Columns.Contains(c) && !FunctionColumns.Contains(c)));
+        return Has(SqlGrammarRules.AttributeCalls)
+            && _tableFunctions.Exists(f => columns[f.Alias].Any(c => !f.Columns.Contains(c) && !FunctionColumns.Contains(c)));
     }
 
     private bool IsAtQuery(int offset = 0) =>
@@ -65,10 +66,10 @@ internal sealed partial class ReadOnlySqlParser
 
     private bool ParseSelect()
     {
-        if (IsPostgres && TryConsumeSequence("distinct", "on") && !ParseParenthesized(ParseExpressionList))
+        if (Has(SqlGrammarRules.DistinctOn) && TryConsumeSequence("distinct", "on") && !ParseParenthesized(ParseExpressionList))
             return false;
         SkipOptional("all", "distinct");
-        if (IsMySql)
+        if (Has(SqlGrammarRules.Hints))
             SkipOptional("sql_no_cache", "sql_calc_found_rows", "straight_join");
         return (Current.Matches("from") || ParseCommaSeparatedList(ParseSelectItem))
             && (!TryConsume("from") || ParseCommaSeparatedList(ParseJoinedTables))
@@ -86,14 +87,16 @@ internal sealed partial class ReadOnlySqlParser
         if (!ParseExpression())
             return false;
         if (TryConsume("as"))
-            return IsPostgres ? AdvanceIf(Current.IsName) : ParseIdentifier() || TryConsumeKind(SqlTokenKind.String);
-        AdvanceIf(IsIdentifier(Current) || (!IsPostgres && Current.IsString));
+            return Has(SqlGrammarRules.StringAliases) ? ParseIdentifier() || TryConsumeKind(SqlTokenKind.String) : AdvanceIf(Current.IsName);
+        AdvanceIf(IsIdentifier(Current) || (Has(SqlGrammarRules.StringAliases) && Current.IsString));
         return true;
     }
 
     private bool ParseGroupBy() =>
         ParseCommaSeparatedList(
-            () => IsPostgres && Peek(1).Matches("(") && TryConsumeAny("rollup", "cube") ? ParseParenthesized(ParseExpressionList) : ParseExpression())
+            () => Has(SqlGrammarRules.GroupingSets) && Peek(1).Matches("(") && TryConsumeAny("rollup", "cube")
+                ? ParseParenthesized(ParseExpressionList)
+                : ParseExpression())
         && (!TryConsume("with") || TryConsume("rollup"));
 
     private bool ParseJoinedTables() => ParseTableReference() && ParseJoins();
@@ -121,14 +124,14 @@ internal sealed partial class ReadOnlySqlParser
         if (IsAtFunctionCall())
             return ParseTableFunction();
         return ParseTableName() && ParseAlias(out _, [])
-            && (!IsMySql || !TryConsumeAny("use", "force", "ignore") || (TryConsumeAny("index", "key") && ParseColumnNames([])));
+            && (!Has(SqlGrammarRules.Hints) || !TryConsumeAny("use", "force", "ignore") || (TryConsumeAny("index", "key") && ParseColumnNames([])));
     }
 
     private bool ParseSubqueryOrJoin() => IsAtQuery() ? ParseQuery() : ParseJoinedTables() && ParseSetOperationsAndPaging();
 
     private bool ParseTableName()
     {
-        if (IsPostgres && TryConsumeAny(ValueFunctions))
+        if (Has(SqlGrammarRules.ValueFunctions) && TryConsumeAny(ValueFunctions))
             return false;
         var name = Current;
         if (!ParseIdentifier())
@@ -141,7 +144,7 @@ internal sealed partial class ReadOnlySqlParser
         }
 
         // SQLite runs a pragma when a query names it as a table, and `pragma_optimize` writes.
-        return _dialect != SqlDialect.Sqlite || !name.Text.StartsWith("pragma_", StringComparison.OrdinalIgnoreCase)
+        return !Has(SqlGrammarRules.Pragmas) || !name.Text.StartsWith("pragma_", StringComparison.OrdinalIgnoreCase)
             || _vocabulary.Functions.Contains(name.Text);
     }
 

@@ -1,20 +1,15 @@
-using System.Collections.Frozen;
-
 namespace Cavra.Actors.CommandAnalysis.Sql;
 
 /// <summary>The grammar of PostgreSQL statements that change rows and have no other effect, so that a rollback leaves nothing behind.</summary>
 internal sealed partial class ReadOnlySqlParser
 {
-    private static readonly FrozenSet<string> RowChangeFunctions =
-        SqlVocabulary.CreateSet("gen_random_uuid uuidv4 uuidv7 jsonb_set jsonb_insert jsonb_strip_nulls array_prepend array_replace");
-
     private bool AllowsRowChanges { get; init; }
 
     /// <summary>Whether a text has only queries, INSERT, UPDATE, DELETE and MERGE, and calls only known functions.</summary>
-    public static bool ChangesOnlyRows(string sql) => SqlTokenizer.Tokenize(sql, SqlDialect.Postgres) is { IsStrict: true } tokens
-        && new ReadOnlySqlParser(tokens.Items, SqlDialect.Postgres) { AllowsRowChanges = true }.ParseStatements();
+    public static bool ChangesOnlyRows(string sql, SqlDialect dialect) => SqlTokenizer.Tokenize(sql, dialect) is { IsStrict: true } tokens
+        && new ReadOnlySqlParser(tokens.Items, dialect) { AllowsRowChanges = true }.ParseStatements();
 
-    private bool TryConsumeRowChangeFunction() => AllowsRowChanges && TryConsumeAny(IsPostgres ? RowChangeFunctions : MySqlChangeFunctions);
+    private bool TryConsumeRowChangeFunction() => AllowsRowChanges && TryConsumeAny(_vocabulary.ChangeFunctions);
 
     private bool IsAtRowChange() => AllowsRowChanges && Current is { Kind: SqlTokenKind.Word, Text: "insert" or "update" or "delete" or "merge" };
 
@@ -34,7 +29,7 @@ internal sealed partial class ReadOnlySqlParser
     /// <summary>A rollback releases the locks of clauses such as <c>FOR UPDATE SKIP LOCKED</c>. The paging can also follow them.</summary>
     private bool ParseRowLocks()
     {
-        if (!AllowsRowChanges || !IsPostgres || !Current.Matches("for"))
+        if (!AllowsRowChanges || !Has(SqlGrammarRules.RowLocks) || !Current.Matches("for"))
             return true;
 
         while (TryConsume("for"))

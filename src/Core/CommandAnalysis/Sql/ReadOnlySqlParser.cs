@@ -37,11 +37,7 @@ internal sealed partial class ReadOnlySqlParser
     private int _depth;
 
     private ReadOnlySqlParser(IReadOnlyList<SqlToken> tokens, SqlDialect dialect) =>
-        (_tokens, _dialect, _vocabulary) = (tokens, dialect, ForDialect(dialect));
-
-    private bool IsPostgres => _dialect == SqlDialect.Postgres;
-
-    private bool IsMySql => _dialect == SqlDialect.MySql;
+        (_tokens, _dialect, _vocabulary) = (tokens, dialect, dialect.Vocabulary);
 
     private SqlToken Current => Peek(0);
 
@@ -62,24 +58,34 @@ internal sealed partial class ReadOnlySqlParser
         return !HasAttributeStyleFunctionCall();
     }
 
-    private bool ParseStatement() => _dialect switch
+    private bool ParseStatement()
     {
-        SqlDialect.Postgres when TryConsume("show") => ParsePostgresShow(),
-        SqlDialect.Postgres when TryConsume("explain") => ParseExplainOptions() && ParseQuery(),
-        SqlDialect.MySql when TryConsume("show") => ParseMySqlShow(),
-        SqlDialect.MySql when TryConsume("use") => ParseIdentifier(),
-        SqlDialect.MySql when TryConsumeAny("explain", "describe", "desc") => ParseMySqlExplain(),
+        if (Has(SqlGrammarRules.ShowSettings) && TryConsume("show"))
+            return ParseShownSetting();
+        if (Has(SqlGrammarRules.ExplainOptions) && TryConsume("explain"))
+            return ParseExplainOptions() && ParseQuery();
+        if (Has(SqlGrammarRules.DescribeStatements) && TryConsume("show"))
+            return ParseMySqlShow();
+        if (Has(SqlGrammarRules.DescribeStatements) && TryConsume("use"))
+            return ParseIdentifier();
+        if (Has(SqlGrammarRules.DescribeStatements) && TryConsumeAny("explain", "describe", "desc"))
+            return ParseMySqlExplain();
+        if (Has(SqlGrammarRules.Pragmas) && TryConsume("pragma"))
+            return ParsePragma();
+        if (Has(SqlGrammarRules.Pragmas) && TryConsume("explain"))
+            return (!TryConsume("query") || TryConsume("plan")) && ParseQuery();
         // The client joins its -e arguments, so a leading parenthesis could turn the previous word into a function call.
-        SqlDialect.MySql when Current.Matches("(") => false,
-        SqlDialect.Sqlite when TryConsume("pragma") => ParsePragma(),
-        SqlDialect.Sqlite when TryConsume("explain") => (!TryConsume("query") || TryConsume("plan")) && ParseQuery(),
-        _ => ParseQuery(),
-    };
+        if (_dialect.Has(SqlTokenRules.ScanningClient) && Current.Matches("("))
+            return false;
+        return ParseQuery();
+    }
+
+    private bool Has(SqlGrammarRules rule) => _dialect.Has(rule);
 
     /// <summary>
     /// Parses the rest of a SHOW statement. Accepts several words, for settings such as TIME ZONE and for PgBouncer console commands.
     /// </summary>
-    private bool ParsePostgresShow()
+    private bool ParseShownSetting()
     {
         var start = _position;
         while (Current.IsName || Current.Matches("."))

@@ -7,23 +7,35 @@ namespace Cavra.Actors.CommandAnalysis.Sql;
 internal sealed partial class SqlClientAnalyzer
 {
     public static readonly SqlClientAnalyzer Psql = new(
+        Client.Psql,
         SqlDialect.Postgres,
         new("XAtqxwbeEzn10lH =hpUdcvPFR --no-psqlrc --no-align --tuples-only --quiet --expanded --no-password --csv --html --echo-errors --list "
             + "--single-transaction --host= --port= --username= --dbname= --command= --set= --variable= --pset= --field-separator=", ",*,* *"));
 
     public static readonly SqlClientAnalyzer MySql = new(
+        Client.MySql,
         SqlDialect.MySql,
         new("ABbCcEfHiNnoqrstTUvwX =DehPSu ~p --host= --port= --socket= --user= --password? --database= --execute= --batch --silent "
             + "--skip-column-names --table --vertical --raw --quick --force --compress --ssl-mode= --connect-timeout= --default-character-set= "
             + "--protocol= --no-defaults --no-auto-rehash --html --xml --ssl --skip-ssl --ssl-ca= --ssl-cert= --ssl-key= --ssl-verify-server-cert"));
 
     public static readonly SqlClientAnalyzer Sqlite = new(
-        SqlDialect.Sqlite, new("-readonly -header -noheader -json -csv -column -line -list -box -table -markdown -batch -bail -separator="));
+        Client.Sqlite,
+        SqlDialect.Sqlite,
+        new("-readonly -header -noheader -json -csv -column -line -list -box -table -markdown -batch -bail -separator="));
 
+    private readonly Client _client;
     private readonly SqlDialect _dialect;
 
-    private SqlClientAnalyzer(SqlDialect dialect, ReadOnlyCommandSyntax options) =>
-        (_dialect, QuerySyntax) = (dialect, options with { ExtraCheck = LooksLikeQuery });
+    private SqlClientAnalyzer(Client client, SqlDialect dialect, ReadOnlyCommandSyntax options) =>
+        (_client, _dialect, QuerySyntax) = (client, dialect, options with { ExtraCheck = LooksLikeQuery });
+
+    private enum Client
+    {
+        Psql,
+        MySql,
+        Sqlite,
+    }
 
     /// <summary>The syntax of invocations that appear to run only queries. <see cref="IsReadOnly"/> is the stricter check.</summary>
     public ReadOnlyCommandSyntax QuerySyntax { get; }
@@ -43,7 +55,7 @@ internal sealed partial class SqlClientAnalyzer
             return false;
         var texts = GetSqlArguments(parsed).ConvertAll(word => word.Text);
         // The mysql client joins its -e arguments, so a comment at the end of one hides the start of the next.
-        return texts.TrueForAll(IsReadOnlySql) && (_dialect != SqlDialect.MySql || texts.Count < 2 || IsReadOnlySql(string.Join(" ; ", texts)));
+        return texts.TrueForAll(IsReadOnlySql) && (_client != Client.MySql || texts.Count < 2 || IsReadOnlySql(string.Join(" ; ", texts)));
     }
 
     /// <summary>Returns the file that a read-only sqlite3 call opens; null if it opens none.</summary>
@@ -76,25 +88,25 @@ internal sealed partial class SqlClientAnalyzer
         var texts = GetSqlArguments(parsed);
         return (texts.Count > 0 || parsed.GetOptionValues("l", "--list").Any())
             // psql's operands only select the database and the user, as in `psql "$DATABASE_URL"`.
-            && (_dialect == SqlDialect.Postgres || parsed.Operands.TrueForAll(o => !o.Dynamic))
+            && (_client == Client.Psql || parsed.Operands.TrueForAll(o => !o.Dynamic))
             && texts.TrueForAll(t => t is { Dynamic: false, Text: not null }
                 && (IsReadOnlySql(t.Text) || SqlStatementClassifier.LooksLikeQuery(t.Text, _dialect)));
     }
 
-    private List<ShellWord> GetSqlArguments(ParsedCommandArguments parsed) => _dialect switch
+    private List<ShellWord> GetSqlArguments(ParsedCommandArguments parsed) => _client switch
     {
-        SqlDialect.Postgres => [.. parsed.GetOptionValues("c", "--command")],
-        SqlDialect.MySql => [.. parsed.GetOptionValues("e", "--execute")],
+        Client.Psql => [.. parsed.GetOptionValues("c", "--command")],
+        Client.MySql => [.. parsed.GetOptionValues("e", "--execute")],
         _ => [.. parsed.Operands.Skip(1)],
     };
 
-    private bool HasSafeConnectionOptions(ParsedCommandArguments parsed) => _dialect switch
+    private bool HasSafeConnectionOptions(ParsedCommandArguments parsed) => _client switch
     {
         // A connection string can set server options and name files to write.
-        SqlDialect.Postgres => parsed.GetOptionValues("d", "--dbname").Concat(parsed.Operands.Take(1))
+        Client.Psql => parsed.GetOptionValues("d", "--dbname").Concat(parsed.Operands.Take(1))
             .All(name => SafePostgresConnectionRegex().IsMatch(name.Text ?? "")),
         // With --one-database the client can skip the statement that starts the read-only transaction.
-        SqlDialect.MySql => !parsed.GetOptionValues("o").Any(),
+        Client.MySql => !parsed.GetOptionValues("o").Any(),
         _ => SafeSqliteFileRegex().IsMatch(parsed.Operands[0].Text),
     };
 

@@ -8,12 +8,9 @@ internal static partial class SqlMetaCommandValidator
     /// <summary>
     /// Returns whether the whole text is a single read-only meta-command. Backticks, variables, pipes and chained commands are rejected.
     /// </summary>
-    public static bool IsReadOnly(string text, SqlDialect dialect) => dialect switch
-    {
-        SqlDialect.Postgres => PsqlMetaCommandRegex().IsMatch(text),
-        SqlDialect.Sqlite => SqliteDotCommandRegex().IsMatch(text),
-        _ => false,
-    };
+    public static bool IsReadOnly(string text, SqlDialect dialect) =>
+        (dialect.Has(SqlTokenRules.MetaCommands) && PsqlMetaCommandRegex().IsMatch(text))
+        || (dialect.Has(SqlTokenRules.DotCommands) && SqliteDotCommandRegex().IsMatch(text));
 
     [GeneratedRegex(
         """\A\\(l|list|x|a|t|z|timing|conninfo|sf|sv|dconfig|drds|dRp|dRs|des|det|dew|ddp|d[abcCdDfgLnopPTuxXy]|d[Eimstv]{0,6})S?\+?( +[A-Za-z0-9_.*?"]+)?;? *\z""",

@@ -1,16 +1,5 @@
 namespace Cavra.Actors.CommandAnalysis.Sql;
 
-/// <summary>The SQL dialects that policy can tokenize.</summary>
-internal enum SqlDialect
-{
-    Postgres,
-
-    /// <summary>MySQL and MariaDB.</summary>
-    MySql,
-
-    Sqlite,
-}
-
 internal enum SqlTokenKind
 {
     /// <summary>The end of the text.</summary>

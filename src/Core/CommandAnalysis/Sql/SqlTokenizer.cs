@@ -12,14 +12,14 @@ internal sealed class SqlTokenizer
 
     // PostgreSQL truncates longer identifiers, so two different names could mean the same thing.
     private const int MaxNameBytes = 63;
-    private const string PostgresOperatorCharacters = "+-*/<>=~!@#%^&|`?";
+    private const string OperatorCharacters = "+-*/<>=~!@#%^&|`?";
 
     private static readonly SearchValues<char> NonStandardOperatorCharacters = SearchValues.Create("~!@#%^&|`?");
 
     private static readonly string[] LongSymbols = ["<=>", "->>", "->", "<=", ">=", "<>", "!=", "==", "||", "&&", "<<", ">>", ":=", "::"];
 
     // The mysql client can run these commands when they start a line, even inside a statement.
-    private static readonly string[] MySqlLineCommands = ["system", "source", "tee", "pager", "edit", "connect", "charset"];
+    private static readonly string[] LineCommands = ["system", "source", "tee", "pager", "edit", "connect", "charset"];
 
     private readonly string _text;
     private readonly SqlDialect _dialect;
@@ -30,10 +30,6 @@ internal sealed class SqlTokenizer
     private bool _mayMisleadClient;
 
     private SqlTokenizer(string text, SqlDialect dialect) => (_text, _dialect) = (text, dialect);
-
-    private bool IsPostgres => _dialect == SqlDialect.Postgres;
-
-    private bool IsMySql => _dialect == SqlDialect.MySql;
 
     public static SqlTokenizeResult Tokenize(string text, SqlDialect dialect)
     {
@@ -80,17 +76,17 @@ internal sealed class SqlTokenizer
         var c = Peek();
         if (c <= ' ')
             _position++;
-        else if (IsAtText("--") || (c == '#' && IsMySql))
+        else if (IsAtText("--") || (c == '#' && Has(SqlTokenRules.HashComments)))
             ReadLineComment();
         else if (IsAtText("/*"))
             ReadBlockComment();
         else if (FindSecretNameEnd() is { } nameEnd)
             ReadSecret(nameEnd);
-        else if (c == '\'' || (c == '"' && IsMySql))
-            ReadQuotedToken(SqlTokenKind.String, c, hasEscapes: IsMySql);
-        else if (c == '"' || (c == '`' && !IsPostgres) || (c == '[' && _dialect == SqlDialect.Sqlite))
+        else if (c == '\'' || (c == '"' && Has(SqlTokenRules.DoubleQuotedStrings)))
+            ReadQuotedToken(SqlTokenKind.String, c, hasEscapes: Has(SqlTokenRules.BackslashEscapes));
+        else if (IsNameQuote(c))
             ReadQuotedToken(SqlTokenKind.QuotedName, c == '[' ? ']' : c, hasEscapes: false);
-        else if (c == '$' && IsPostgres)
+        else if (c == '$' && Has(SqlTokenRules.DollarQuotes))
             ReadDollarStringOrParameter();
         else if (c == '\\')
             ReadClientCommand();
@@ -98,13 +94,20 @@ internal sealed class SqlTokenizer
             ReadNumber();
         else if (IsWordStart(c))
             ReadWord();
-        else if (IsMySql && c is '@' or '?')
+        else if (c is '@' or '?' && Has(SqlTokenRules.Variables))
             AddToken(SqlTokenKind.Value, c == '?'
                 ? _position + 1
                 : FindEndOfSequence(_position, next => next is '@' or '.' or '_' || char.IsAsciiLetterOrDigit(next)));
         else
             ReadSymbol();
     }
+
+    private bool IsNameQuote(char c) => c switch
+    {
+        '`' => Has(SqlTokenRules.BacktickNames),
+        '[' => Has(SqlTokenRules.BracketNames),
+        _ => c == '"',
+    };
 
     private int? FindSecretNameEnd()
     {
@@ -122,7 +125,7 @@ internal sealed class SqlTokenizer
 
     private void ReadLineComment()
     {
-        if (IsMySql && Peek() == '-' && Peek(2) > ' ')
+        if (Has(SqlTokenRules.SpacedDashComments) && Peek() == '-' && Peek(2) > ' ')
         {
             // The server reads two minus signs here, but the client reads a comment at the start of a statement.
             _isAmbiguous = true;
@@ -130,12 +133,12 @@ internal sealed class SqlTokenizer
             return;
         }
 
-        SkipComment(FindEndOfSequence(_position, c => c != '\n' && (c != '\r' || !IsPostgres)));
+        SkipComment(FindEndOfSequence(_position, c => c != '\n' && (c != '\r' || !Has(SqlTokenRules.CarriageReturns))));
     }
 
     private void ReadBlockComment()
     {
-        if (IsMySql && (Peek(2) is '!' or '+' || IsAtText("/*M!")))
+        if (Has(SqlTokenRules.ExecutableComments) && (Peek(2) is '!' or '+' || IsAtText("/*M!")))
         {
             // Whether the server executes or skips the content depends on its version. Read it as code.
             _isAmbiguous = true;
@@ -146,7 +149,7 @@ internal sealed class SqlTokenizer
         var (depth, end) = (1, _position + 2);
         while (depth > 0 && end < _text.Length)
         {
-            var change = _text.AsSpan(end).StartsWith("*/") ? -1 : IsPostgres && _text.AsSpan(end).StartsWith("/*") ? 1 : 0;
+            var change = _text.AsSpan(end).StartsWith("*/") ? -1 : Has(SqlTokenRules.NestedComments) && _text.AsSpan(end).StartsWith("/*") ? 1 : 0;
             depth += change;
             end += change == 0 ? 1 : 2;
         }
@@ -159,8 +162,8 @@ internal sealed class SqlTokenizer
     {
         // The mysql client scans comments with its own rules before the server sees them.
         var content = _text.AsSpan(_position + 1, end - _position - 1);
-        _mayMisleadClient |= IsMySql && content.ContainsAny("'\"`\\;");
-        _isUnusual |= IsMySql && content.Contains("/*", StringComparison.Ordinal);
+        _mayMisleadClient |= Has(SqlTokenRules.ScanningClient) && content.ContainsAny("'\"`\\;");
+        _isUnusual |= Has(SqlTokenRules.ExecutableComments) && content.Contains("/*", StringComparison.Ordinal);
         _position = end;
     }
 
@@ -171,13 +174,14 @@ internal sealed class SqlTokenizer
     {
         var value = new StringBuilder();
         var backslashes = 0;
+        var dependsOnSettings = Has(SqlTokenRules.BackslashEscapes) || (Has(SqlTokenRules.EscapeStrings) && kind == SqlTokenKind.String);
         for (_position++; _position < _text.Length; _position++)
         {
             var c = Peek();
             var isAfterEscape = backslashes % 2 == 1;
             backslashes = c == '\\' ? backslashes + 1 : 0;
             // NO_BACKSLASH_ESCAPES, ANSI_QUOTES and standard_conforming_strings decide whether this quote ends the token.
-            _isAmbiguous |= isAfterEscape && c == quote && !isEscapeString && (IsMySql || (IsPostgres && kind == SqlTokenKind.String));
+            _isAmbiguous |= isAfterEscape && c == quote && !isEscapeString && dependsOnSettings;
             _isUnusual |= isAfterEscape && (c == quote || c is '\n' or '\r');
             if (c != quote || (hasEscapes && isAfterEscape))
                 value.Append(c);
@@ -216,7 +220,7 @@ internal sealed class SqlTokenizer
 
     private void ReadClientCommand()
     {
-        if (IsMySql && Peek(1) is 'G' or 'g')
+        if (Has(SqlTokenRules.ScanningClient) && Peek(1) is 'G' or 'g')
         {
             _tokens.Add(new SqlToken(SqlTokenKind.Symbol, ";"));
             _position += 2;
@@ -231,7 +235,7 @@ internal sealed class SqlTokenizer
 
     private void ReadNumber()
     {
-        var isHex = IsAtText("0x") && char.IsAsciiHexDigit(Peek(2)) && !IsPostgres;
+        var isHex = IsAtText("0x") && char.IsAsciiHexDigit(Peek(2)) && Has(SqlTokenRules.HexNumbers);
         var end = isHex ? FindEndOfSequence(_position + 2, char.IsAsciiHexDigit) : FindEndOfSequence(_position, char.IsAsciiDigit);
         if (!isHex && Peek(end - _position) == '.')
             end = FindEndOfSequence(end + 1, char.IsAsciiDigit);
@@ -248,22 +252,24 @@ internal sealed class SqlTokenizer
         var start = _position;
         _position = FindEndOfSequence(start, IsWordPart);
         var word = _text[start.._position].ToLowerInvariant();
-        if (IsPostgres && word == "e" && Peek() == '\'')
+        if (Has(SqlTokenRules.EscapeStrings) && word == "e" && Peek() == '\'')
         {
             ReadQuotedToken(SqlTokenKind.String, '\'', hasEscapes: true, isEscapeString: true);
             return;
         }
 
         _tokens.Add(new SqlToken(SqlTokenKind.Word, word));
-        _isAmbiguous |= IsMySql && word == "delimiter";
+        _isAmbiguous |= Has(SqlTokenRules.ScanningClient) && word == "delimiter";
         _isUnusual |= !Ascii.IsValid(_text.AsSpan(start, _position - start)) || IsIdentifierTooLong(word)
-            || (IsPostgres && (word.Contains('$', StringComparison.Ordinal) || (word == "u" && Peek() == '&')))
-            || (IsMySql && MySqlLineCommands.Contains(word) && Peek() <= ' ' && _text.AsSpan(0, start).TrimEnd(" \t") is [] or [.., '\n']);
+            || (Has(SqlTokenRules.DollarQuotes) && word.Contains('$', StringComparison.Ordinal))
+            || (Has(SqlTokenRules.EscapeStrings) && word == "u" && Peek() == '&')
+            || (Has(SqlTokenRules.ScanningClient) && LineCommands.Contains(word) && Peek() <= ' '
+                && _text.AsSpan(0, start).TrimEnd(" \t") is [] or [.., '\n']);
     }
 
     private void ReadSymbol()
     {
-        if (!IsPostgres || !PostgresOperatorCharacters.Contains(Peek(), StringComparison.Ordinal))
+        if (!Has(SqlTokenRules.CustomOperators) || !OperatorCharacters.Contains(Peek(), StringComparison.Ordinal))
         {
             AddToken(SqlTokenKind.Symbol, _position + (Array.Find(LongSymbols, IsAtText)?.Length ?? 1));
             return;
@@ -271,7 +277,7 @@ internal sealed class SqlTokenizer
 
         // A PostgreSQL operator ends before a comment. It ends with + or - only if it contains a character that standard SQL does not use.
         var length = 1;
-        while (PostgresOperatorCharacters.Contains(Peek(length), StringComparison.Ordinal) && length < MaxNameBytes
+        while (OperatorCharacters.Contains(Peek(length), StringComparison.Ordinal) && length < MaxNameBytes
             && (Peek(length), Peek(length + 1)) is not (('-', '-') or ('/', '*')))
             length++;
         if (!_text.AsSpan(_position, length).ContainsAny(NonStandardOperatorCharacters))
@@ -294,9 +300,11 @@ internal sealed class SqlTokenizer
 
     private char Peek(int offset = 0) => _position + offset < _text.Length ? _text[_position + offset] : '\0';
 
+    private bool Has(SqlTokenRules rule) => _dialect.Has(rule);
+
     private bool IsAtText(string text) => _text.AsSpan(_position).StartsWith(text);
 
-    private bool IsIdentifierTooLong(string name) => IsPostgres && Encoding.UTF8.GetByteCount(name) > MaxNameBytes;
+    private bool IsIdentifierTooLong(string name) => Has(SqlTokenRules.TruncatedNames) && Encoding.UTF8.GetByteCount(name) > MaxNameBytes;
 
     private static bool IsWordStart(char c) => char.IsAsciiLetter(c) || c == '_' || !char.IsAscii(c);
 

@@ -24,10 +24,12 @@ public sealed record InventoryDatabase : IInventoryTarget, IRegistryItem<Invento
     public required string Url { get; init; }
 
     /// <summary><c>postgresql</c>, or <c>mysql</c> for MySQL and MariaDB.</summary>
-    public string Engine => IsPostgres ? "postgresql" : "mysql";
-
-    [JsonIgnore]
-    public bool IsPostgres => Url.StartsWith("postgres", StringComparison.Ordinal);
+    public string Engine => Url.Split("://")[0] switch
+    {
+        "postgres" => "postgresql",
+        "mariadb" => "mysql",
+        var scheme => scheme,
+    };
 
     /// <summary>The PEM certificates of the CAs that can sign the server's certificate. Null means the worker's trusted CAs.</summary>
     public string? CertificateAuthority { get; init; }

@@ -97,25 +97,6 @@ public sealed record PlannedDatabase : IPlannedTarget
     [Id(902), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool CanCommitBatches { get; init; }
 
-    [JsonIgnore]
-    public bool IsPostgres => Url.StartsWith("postgres", StringComparison.Ordinal);
-
-    /// <summary>The server as <c>host:port</c>.</summary>
-    [JsonIgnore]
-    public string Endpoint => string.Create(CultureInfo.InvariantCulture, $"{new Uri(Url).Host}:{ToHost().Port}");
-
-    /// <summary>Returns the server as the last hop of an SSH route. Nothing logs in to it.</summary>
-    public PlannedHost ToHost() => new()
-    {
-        Name = Name + ".database",
-        Address = new Uri(Url).IdnHost,
-        Port = new Uri(Url).Port is > 0 and var port ? port : IsPostgres ? 5432 : 3306,
-        User = "none",
-        KeyCredential = "",
-        HostKeys = [],
-        Jump = Jump,
-    };
-
     [JsonIgnore] public string Kind => TargetKindNames.Database;
 
     public StepTarget ToStepTarget() => new(Kind, Name, Labels, () => this);

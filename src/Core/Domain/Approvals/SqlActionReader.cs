@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Domain.Approvals;
 
@@ -13,15 +14,15 @@ internal static class SqlActionReader
     {
         if (sql.Length > MaxLength)
             return [];
-        var actions = Read(sql, isPostgres: true);
-        return actions.SequenceEqual(Read(sql, isPostgres: false)) ? actions : [];
+        var readings = SqlEngines.All.Select(engine => Read(sql, engine)).ToList();
+        return readings.TrueForAll(readings[0].SequenceEqual) ? readings[0] : [];
     }
 
-    private static List<StepAction> Read(string sql, bool isPostgres)
+    private static List<StepAction> Read(string sql, SqlEngine engine)
     {
-        if (new SqlTerms(sql, isPostgres).IsAmbiguous)
+        if (new SqlTerms(sql, engine).IsAmbiguous)
             return [];
-        var statements = SqlScript.SplitText(sql, isPostgres).Select(statement => new SqlTerms(statement, isPostgres));
+        var statements = SqlScript.SplitText(sql, engine).Select(statement => new SqlTerms(statement, engine));
         return [.. statements.Where(terms => terms.Words is not ([] or ["begin" or "commit"])).Select(Describe)];
     }
 

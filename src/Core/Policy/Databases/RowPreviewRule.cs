@@ -20,7 +20,7 @@ internal static class RowPreviewRule
         AppliesTo(question) && rule is { Effect: not RuleEffect.Deny, Sql.IsEmpty: false };
 
     public static RuleHit? FindUnknownFunction(PolicyQuestion question) =>
-        AppliesTo(question) && question.Command.Argv is [var client, _, var sql] && !ChangesOnlyRows(client, sql)
+        AppliesTo(question) && question.Command.Argv is [_, _, var sql] && !question.Database!.GetEngine().Rows.ChangesOnlyRows(sql)
             ? new(FunctionRuleId, "The SQL uses a function or syntax that Cavra does not know. The preview runs it several times, and a rollback may not undo its effects.")
             : null;
 
@@ -30,9 +30,6 @@ internal static class RowPreviewRule
 
     /// <summary>Returns whether the step is a preview of rows whose rollback removes all of its effects.</summary>
     public static bool IsRolledBack(PlannedStep step) => AppliesTo(step) && step.Decision.Rules.All(rule => rule.Id != FunctionRuleId);
-
-    private static bool ChangesOnlyRows(string client, string sql) =>
-        client == "mysql" ? MySqlRowScript.ChangesOnlyRows(sql) : SqlRowScript.ChangesOnlyRows(sql);
 
     private static bool AppliesTo(PolicyQuestion question) => question is { IsDryRun: true, Database: not null };
 

@@ -1,11 +1,11 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
-using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Sessions;
@@ -262,7 +262,7 @@ public static partial class RunbookDraftGenerator
         else if (command.Rollback is { } rollback)
             AppendRollback(page, step.Shell, extractor.ReplaceProcessIds(extractor.ParameterizeCommand(rollback, step.Shell), step.Shell),
                 text.Split().Except(script.Split(), StringComparer.Ordinal));
-        else if (command.Database is not null ? !SqlStatementClassifier.LooksLikeQuery(text, SqlDialect.Postgres)
+        else if (command.Database is not null ? !SqlStatementClassifier.LooksLikeQuery(text, SqlEngines.Default.Dialect)
             : !ReadOnlyStepAnalyzer.AppearsReadOnly(
             MarkdownTerminalTracker.CreateCommand(text, step.Shell), PolicyData.Default, isOnHosts: !command.Hosts.IsDefaultOrEmpty))
             AppendCodeBlock(page, step.Shell, ["# rollback"], "");

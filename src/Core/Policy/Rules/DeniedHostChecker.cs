@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Network;
+using Cavra.Actors.Runbooks.Databases;
 
 namespace Cavra.Actors.Policy.Rules;
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Runbooks.Targets;
@@ -83,7 +84,7 @@ public static class DatabaseFieldDefinitions
             {
                 IsAudited = true,
                 Recheck = MustMatch(planned => planned.OwnerRole, isUsed: planned => planned.CanWrite),
-                Validate = d => [d is { OwnerRole: not null, IsPostgres: false } ? "applies only to PostgreSQL" : null],
+                Validate = d => [ValidateOwnerRole(d)],
             },
             CreateList(
                 "groups", "The groups, roles and service accounts that can send their own SQL and see results (default: admin, operator)",
@@ -132,15 +133,18 @@ public static class DatabaseFieldDefinitions
             ? database with { Url = $"{uri.Scheme}://{url.Split('@', 2)[1]}", ReadUser = Uri.UnescapeDataString(user) }
             : database with { Url = url };
 
+    private static string? ValidateOwnerRole(InventoryDatabase database) =>
+        database.OwnerRole is null || SqlEngines.FindByUrl(database.Url) is { Statements.SupportsOwnerRole: true } ? null : "applies only to PostgreSQL";
+
     private static string? ValidateUrl(InventoryDatabase database)
     {
         var url = database.Url;
         if (url.Contains('@', StringComparison.Ordinal) || url.Contains("password=", StringComparison.OrdinalIgnoreCase))
             return "must not contain a password. Store it as the read or write credential";
-        if (url.Split("://")[0] is not ("postgresql" or "postgres" or "mysql" or "mariadb") || url.Contains('{', StringComparison.Ordinal)
+        if (SqlEngines.FindByUrl(url) is not { } engine || url.Contains('{', StringComparison.Ordinal)
             || !Uri.TryCreate(url, UriKind.Absolute, out var uri) || uri is not { Host.Length: > 0, Segments.Length: 2 })
             return "must name a server and a database, such as postgresql://db-1:5432/shop or mysql://db-2/shop";
-        return SqlUrlOptions.Parse(url, database.IsPostgres, out var problem) switch
+        return SqlUrlOptions.Parse(url, engine, out var problem) switch
         {
             null => problem,
             { RootCertificate: not (null or SqlUrlOptions.SystemTrustStore) } => "cannot name a CA file. Set certificate_authority (--ca-file)",

@@ -87,7 +87,7 @@ internal sealed class DatabaseKind : ITargetKind
     {
         if (database.Jump is not null)
             return true;
-        return SqlUrlOptions.Parse(database.Url, database.IsPostgres, out _)?.Tls switch
+        return SqlUrlOptions.Parse(database.Url, database.GetEngine(), out _)?.Tls switch
         {
             TlsMode.VerifyFull => true,
             TlsMode.VerifyCa => false,

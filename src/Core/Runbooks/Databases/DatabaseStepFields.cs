@@ -92,8 +92,8 @@ internal static class DatabaseStepFields
         if (step is not { Database: { OwnerRole: { } owner, CanWrite: true } database, CapturesRows: false })
             yield break;
 
-        var statements = SqlScript.Parse(step.Command, isPostgres: true, out _);
-        var selectRole = SqlOwnership.CreateRoleSelector(database, statements);
+        var statements = SqlScript.Parse(step.Command, database.GetEngine(), out _);
+        var selectRole = database.GetEngine().Statements.CreateRoleSelector(database, statements);
         if (statements.Any(statement => selectRole(statement) is not null))
             yield return new("owner", $"statements that can create objects run as the role {owner}");
     }

@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -28,11 +29,11 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
         RefusalCause? cause = null;
         if (step.Database is { } name && Resolve(InputSubstitution.SubstituteInputs(name, inputs), ref problem, out cause) is { } database)
         {
-            database = database with { CanWrite = NeedsWriter(planned, step, database.IsPostgres), MaxRows = step.MaxRows };
+            database = database with { CanWrite = NeedsWriter(planned, step, database.GetEngine()), MaxRows = step.MaxRows };
             database = database with { Secrets = step.SqlSecrets, HasRewrittenQuotes = step.HasRewrittenQuotes };
             database = database with { CanCommitBatches = CanCommitBatches(planned with { Database = database }) };
             problem ??= ValidateExport(planned, database) ?? SqlSecretReferences.FindProblem(planned, database) ?? ValidateStep(planned, database);
-            problem ??= ValidateMySql(planned, database);
+            problem ??= ValidateQuotes(planned, database);
             planned = planned with { Database = database, Credentials = ListCredentials(planned, database) };
         }
 
@@ -42,34 +43,32 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
     }
 
     /// <summary>A query that calls an unknown function stays a read, unless its author treats it as a change.</summary>
-    private static bool NeedsWriter(PlannedStep planned, RunbookStep step, bool isPostgres)
+    private static bool NeedsWriter(PlannedStep planned, RunbookStep step, SqlEngine engine)
     {
         if (planned is not { Undo: null, RollbackOf: null })
             return true;
-        var statements = SqlScript.Parse(planned.Command, isPostgres, out _);
+        var statements = SqlScript.Parse(planned.Command, engine, out _);
         if (step is { Rollback: null, Irreversible: false, Destructive: false })
         {
-            return !SqlExplainScript.ExplainsChanges(planned.Command, isPostgres)
-                && !statements.All(statement => SqlScript.LooksLikeQuery(statement, isPostgres));
+            return !SqlExplainScript.ExplainsChanges(planned.Command, engine)
+                && !statements.All(statement => SqlScript.LooksLikeQuery(statement, engine));
         }
 
-        var rollback = planned.Rollback is { Automatic: false } written ? SqlScript.Parse(written.Command, isPostgres, out _) : [];
-        return !statements.Concat(rollback).All(statement => ReadOnlySqlParser.IsReadOnly(statement.Text, SqlScript.GetDialect(isPostgres)));
+        var rollback = planned.Rollback is { Automatic: false } written ? SqlScript.Parse(written.Command, engine, out _) : [];
+        return !statements.Concat(rollback).All(statement => ReadOnlySqlParser.IsReadOnly(statement.Text, engine.Dialect));
     }
 
     private static bool CanCommitBatches(PlannedStep step) =>
         step is { Database: { CanWrite: true, MaxRows: null } database, CapturesRows: false }
-        && SqlBatches.MayCommit(step.Command, database.IsPostgres);
+        && database.GetEngine().Statements.MayCommit(SqlScript.SplitText(step.Command.Argv[0], database.GetEngine()));
 
     private static string? ValidateExport(PlannedStep planned, PlannedDatabase database)
     {
         if (planned.Copy?.Export is not { } statement)
             return null;
-        if (database.CanWrite && !SqlScript.Parse(planned.Command, database.IsPostgres, out _).IsEmpty)
+        if (database.CanWrite && !SqlScript.Parse(planned.Command, database.GetEngine(), out _).IsEmpty)
             return "An export must be a query that changes nothing, after at most some settings such as search_path.";
-        return database.IsPostgres || SqlExport.Parse(statement)!.IsPlainCsv
-            ? null
-            : "On MySQL and MariaDB, an export takes only the options CSV or CSV HEADER.";
+        return database.GetEngine().Scripts.ValidateExport(SqlExport.Parse(statement)!);
     }
 
     private static string? ValidateStep(PlannedStep planned, PlannedDatabase database)
@@ -78,28 +77,29 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
             return planned is { Rollback: null, Preview: null } ? null : "A connection check cannot have a rollback or a preview.";
         if ((planned with { Database = database }).CapturesRows)
             return RowChangeDetector.FindProblem(planned, database) ?? ValidateRollback(planned, database);
-        var statements = SqlScript.Parse(planned.Command, database.IsPostgres, out var problem);
+        var statements = SqlScript.Parse(planned.Command, database.GetEngine(), out var problem);
         problem ??= ValidateRollback(planned, database);
         if (database is { CanWrite: true, Writer: null })
             problem ??= $"The SQL is not a query, and the database {database.Name} has no write credential. "
                 + $"An admin can add one with `cavra db edit {database.Name} --write-password-file FILE`.";
-        if (database is { CanWrite: true, MaxRows: not null } && !statements.All(s => SqlScript.HasRowCount(s, database.IsPostgres)))
+        if (database is { CanWrite: true, MaxRows: not null } && !statements.All(s => SqlScript.HasRowCount(s, database.GetEngine())))
             problem ??= "max_rows works only with statements that start with INSERT, UPDATE, DELETE, MERGE or REPLACE, and on MariaDB without RETURNING.";
         return problem;
     }
 
     /// <summary>Refuses escaped quotes that planning has not replaced.</summary>
-    private static string? ValidateMySql(PlannedStep planned, PlannedDatabase database)
+    private static string? ValidateQuotes(PlannedStep planned, PlannedDatabase database)
     {
-        if (database.IsPostgres || planned.Undo is not null)
+        if (planned.Undo is not null)
             return null;
 
         StepCommand[] commands = planned.Rollback is { Automatic: false } rollback ? [planned.Command, rollback.Command] : [planned.Command];
-        return commands.Select(command => SqlScript.FindUnclearEnd(command.Argv[0], isPostgres: false)).FirstOrDefault(found => found is not null);
+        return commands.Select(command => SqlScript.FindUnclearEnd(command.Argv[0], database.GetEngine()))
+            .FirstOrDefault(found => found is not null);
     }
 
     private static string? ValidateRollback(PlannedStep planned, PlannedDatabase database) =>
-        planned.Rollback is { Automatic: false } rollback && SqlScript.Parse(rollback.Command, database.IsPostgres, out var problem).IsEmpty
+        planned.Rollback is { Automatic: false } rollback && SqlScript.Parse(rollback.Command, database.GetEngine(), out var problem).IsEmpty
             ? problem
             : null;
 

@@ -23,7 +23,7 @@ public static class DatabaseTlsDefaults
     private static bool LacksChoice(InventoryDatabase database) =>
         database is { Environment: TargetEnvironment.Prod, CertificateAuthority: null }
         && !IsLoopback(new Uri(database.Url).IdnHost)
-        && SqlUrlOptions.Parse(database.Url, database.IsPostgres, out _) is { IsTlsChosen: false };
+        && SqlUrlOptions.Parse(database.Url, database.GetEngine(), out _) is { IsTlsChosen: false };
 
     // Behind a jump host, SSH encrypts the whole way to that host's loopback address.
     private static bool IsLoopback(string host) =>

@@ -1,4 +1,5 @@
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
@@ -36,21 +37,18 @@ internal static class RowChangeDefaults
         var command = SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]);
         if (!RowChangeDetector.IsRowChange(command, database.Url))
             return false;
-        // On MySQL, the default undo is only offered, so it must not cause a refusal.
-        if (!database.IsPostgres && step.Rollback is not { IsDefault: false } && !CanRunUnsaved(request))
+        var rules = database.GetEngine().Rows;
+        if (rules.OnlyOffersUndo && step.Rollback is not { IsDefault: false } && !CanRunUnsaved(request))
             return false;
 
-        var isExtended = database.IsPostgres
-            ? SqlRowScript.HasSettingsOrQueries(command)
-            : step.HasRewrittenQuotes || MySqlRowScript.IsExtended(command);
-        if (!isExtended)
+        if (!step.HasRewrittenQuotes && !rules.IsExtended(command))
             return true;
         // A stored runbook that can run as written keeps its steps.
         return request.Intent.InfersSqlEffects || step.Rollback is not null || request.IsRollbackMandatory;
     }
 
     private static bool MayChangeDatabase(RunbookStep step) => step.Database is not null
-        && !SqlScript.Parse(step.Command, isPostgres: true, out _).All(statement => SqlScript.IsProvenRead(statement.Text, isPostgres: true));
+        && !SqlScript.Parse(step.Command, SqlEngines.Default, out _).All(statement => SqlScript.IsProvenRead(statement.Text, SqlEngines.Default));
 
     private static RunbookStep AddDefaults(RunbookStep step, bool hasPreview) => step with
     {

@@ -1,9 +1,9 @@
 using System.Collections.Frozen;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
-using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Databases;
@@ -25,10 +25,7 @@ internal static class RowChangeDetector
 
         if (step.Undo is not null || IsRowChange(step.Command, database.Url))
             return null;
-        if (!database.IsPostgres)
-            return $"The SQL has no automatic preview or rollback: {MySqlRowScript.FindObstacle(step.Command, database.Url)}.";
-        return "Automatic previews and rollbacks work only for INSERT, UPDATE, DELETE or MERGE, with a value for each parameter. "
-            + "The step can also have queries that call only known functions, and settings such as lock_timeout.";
+        return database.GetEngine().Rows.DescribeRefusal(step.Command, database.Url);
     }
 
     /// <summary>Returns whether the step's SQL can be run and rolled back although its author did not ask for that.</summary>
@@ -38,45 +35,24 @@ internal static class RowChangeDetector
             return false;
         // Trials would repeat whatever an unknown function does outside the transaction.
         var sql = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step, step.Command).Argv[^1];
-        return database.IsPostgres ? SqlRowScript.ChangesOnlyRows(sql) : MySqlRowScript.ChangesOnlyRows(sql);
+        return database.GetEngine().Rows.ChangesOnlyRows(sql);
     }
 
     /// <summary>Returns whether the SQL of a step that is not planned yet seems to change rows, whatever its inputs are.</summary>
-    public static bool IsRowChange(RunbookStep step) => IsRowChange(SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]));
+    public static bool IsRowChange(RunbookStep step) =>
+        SqlEngines.Default.Rows.IsRowChange(SqlParameterBinder.Bind(step.Command.Argv[0], _ => [""]), url: "");
 
     /// <summary>Returns whether the statements, apart from settings and queries, seem to change rows. The server confirms it later.</summary>
-    public static bool IsRowChange(StepCommand command, string url) =>
-        url.StartsWith("postgres", StringComparison.Ordinal) ? IsRowChange(command) : MySqlRowScript.FindObstacle(command, url) is null;
-
-    /// <summary>The same, for PostgreSQL.</summary>
-    public static bool IsRowChange(StepCommand command)
-    {
-        var statements = SqlScript.Parse(command, isPostgres: true, out _);
-        return statements.Any(ChangesRows) && statements.All(statement => ChangesRows(statement) || SqlRowScript.IsSettingOrQuery(statement.Text));
-    }
+    public static bool IsRowChange(StepCommand command, string url) => SqlEngines.ForUrl(url).Rows.IsRowChange(command, url);
 
     /// <summary>Returns whether a statement selects its rows by the current time, so that others can match whenever it runs.</summary>
     public static bool SelectsByClock(PlannedStep step)
     {
         if (step.Database is not { } database)
             return false;
-        var isPostgres = database.IsPostgres;
-        return SqlScript.Parse(step.Command, isPostgres, out _)
-            .Select(statement => SqlStatementAnalyzer.ListWords(statement.Text, isPostgres))
+        var engine = database.GetEngine();
+        return SqlScript.Parse(step.Command, engine, out _)
+            .Select(statement => SqlStatementAnalyzer.ListWords(statement.Text, engine))
             .Any(words => words.SkipWhile(word => word != "where").Any(ClockFunctions.Contains));
     }
-
-    private static bool ChangesRows(SqlStatement statement)
-    {
-        var tokens = SqlTokenizer.Tokenize(statement.Text, SqlDialect.Postgres).Items;
-        var writesAfterWith = tokens[0].Matches("with")
-            && tokens.Zip(tokens.Skip(1)).Any(pair => pair.First.Text is "(" or ")" && IsWrite(pair.Second));
-        if (!IsWrite(tokens[0]) && !writesAfterWith)
-            return false;
-        return tokens.Count(IsParameter) == statement.Values.Length;
-    }
-
-    private static bool IsWrite(SqlToken token) => token is { Kind: SqlTokenKind.Word, Text: "insert" or "update" or "delete" or "merge" };
-
-    private static bool IsParameter(SqlToken token) => token.Kind == SqlTokenKind.Value && token.Text.StartsWith('$');
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
@@ -18,19 +19,19 @@ public static class RowChangeJoiner
 
     private static string? JoinTexts(AdHocCommand first, AdHocCommand second, InventoryDatabase database)
     {
-        var isPostgres = database.IsPostgres;
+        var engine = database.GetEngine();
         if (!HasDefaults(first) || !HasDefaults(second) || first.Database != second.Database || first.Timeout != second.Timeout)
             return null;
-        var earlier = ListStatements(first, isPostgres);
-        var later = ListStatements(second, isPostgres);
+        var earlier = ListStatements(first, engine);
+        var later = ListStatements(second, engine);
         if (earlier.Count == 0 || later.Count == 0)
             return null;
         // A setting such as search_path must not reach a command that was written without it.
-        var repeated = later.TakeWhile(statement => IsSetting(statement, isPostgres));
-        if (earlier.Except(repeated, StringComparer.Ordinal).Any(statement => CanChangeMeaning(statement, isPostgres)))
+        var repeated = later.TakeWhile(engine.Rows.IsSetting);
+        if (earlier.Except(repeated, StringComparer.Ordinal).Any(engine.Rows.CanChangeMeaning))
             return null;
         var text = SqlScript.JoinTexts(earlier.Concat(later));
-        var planned = new StepCommand { Argv = [isPostgres ? text : MySqlQuotes.Rewrite(text)] };
+        var planned = new StepCommand { Argv = [engine.Scripts.NormalizeQuotes(text)] };
         return text.Length <= AdHocCommand.MaxSqlLength && RowChangeDetector.IsRowChange(planned, database.Url) ? text : null;
     }
 
@@ -38,14 +39,6 @@ public static class RowChangeJoiner
         command is { Rollback: null or AutomaticRollback.Keyword, NoRollback: null, MaxRows: null, Secrets: null, Copy: null }
             and { Hosts.IsDefaultOrEmpty: true, Become: null, Cluster: null, Namespace: null };
 
-    private static bool IsSetting(string statement, bool isPostgres) => isPostgres
-        ? SqlRowScript.FindSetting(statement) is not null
-        : MySqlPartReader.Read(statement) is { Kind: MySqlPartKind.Setting or MySqlPartKind.Schema };
-
-    private static bool CanChangeMeaning(string statement, bool isPostgres) => isPostgres
-        ? SqlRowScript.FindSetting(statement) is { } name && !name.EndsWith("_timeout", StringComparison.Ordinal)
-        : MySqlPartReader.Read(statement) is { Kind: MySqlPartKind.Setting };
-
-    private static List<string> ListStatements(AdHocCommand command, bool isPostgres) =>
-        [.. SqlScript.Parse(new() { Argv = [command.Text] }, isPostgres, out _).Select(statement => statement.Text)];
+    private static List<string> ListStatements(AdHocCommand command, SqlEngine engine) =>
+        [.. SqlScript.Parse(new() { Argv = [command.Text] }, engine, out _).Select(statement => statement.Text)];
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
@@ -11,7 +12,7 @@ internal sealed class RowUndoRisks : IUndoRiskRules
     public bool MayHoldOnlyCopy(PlannedStep step)
     {
         var sql = step.Command.Argv[0];
-        var tokens = SqlTokenizer.Tokenize(sql, SqlScript.GetDialect(IsPostgres(step))).Items;
+        var tokens = SqlTokenizer.Tokenize(sql, GetEngine(step).Dialect).Items;
         var words = tokens.Where(token => token.Kind == SqlTokenKind.Word).Select(token => token.Text).ToHashSet(StringComparer.Ordinal);
         var inserts = words.Contains("insert") || sql.StartsWith("replace", StringComparison.OrdinalIgnoreCase);
         return inserts && words.Overlaps(["select", "table", "using"]);
@@ -21,11 +22,11 @@ internal sealed class RowUndoRisks : IUndoRiskRules
 
     public bool IsMaintenance(PlannedStep step)
     {
-        var statements = SqlScript.Parse(step.Command, IsPostgres(step), out _);
-        return !statements.IsEmpty && statements.All(statement => SqlStatementAnalyzer.KeepsAllRows(statement.Text));
+        var statements = SqlScript.Parse(step.Command, GetEngine(step), out _);
+        return !statements.IsEmpty && statements.All(statement => SqlStatementAnalyzer.KeepsAllRows(statement.Text, GetEngine(step)));
     }
 
     public IEnumerable<string> ListWrittenPlaces(PlannedStep step) => step.ListTargets().Select(target => target.DisplayName);
 
-    private static bool IsPostgres(PlannedStep step) => step.Database?.IsPostgres != false;
+    private static SqlEngine GetEngine(PlannedStep step) => step.Database?.GetEngine() ?? SqlEngines.Default;
 }

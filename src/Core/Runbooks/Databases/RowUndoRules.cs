@@ -50,29 +50,20 @@ internal sealed class RowUndoRules : IUndoRules, IMissingUndoRules
             return null;
         if (!database.AllowPreviews && RowChangeDetector.IsRowChange(step.Command, database.Url))
             return $"For automatic rollbacks, an admin can run `cavra db edit {database.Name} --allow-previews`.";
-        if (!database.IsPostgres && RowChangeDetector.IsRowChange(step.Command, database.Url))
+        if (database.GetEngine().Rows.OnlyOffersUndo && RowChangeDetector.IsRowChange(step.Command, database.Url))
             return AutomaticRollback.Advice;
         if (SqlStepRules.IsMistyped(step))
             return "If you meant a query, check the SQL for typos and invisible characters.";
         return null;
     }
 
-    public string? Explain(PlannedStep step)
-    {
-        if (step.Database is not { IsPostgres: false } database || !MySqlRowScript.AppearsToChangeRows(step.Command))
-            return null;
-        if (MySqlRowScript.FindObstacle(step.Command, database.Url) is { } obstacle)
-            return obstacle;
-        if (!database.AllowPreviews)
-            return $"an admin has not allowed previews (`cavra db edit {database.Name} --allow-previews`)";
-        return null;
-    }
+    public string? Explain(PlannedStep step) => step.Database?.GetEngine().Rows.ExplainMissingUndo(step.Command, step.Database);
 
     public bool IsUndoOptional(PlannedStep step) => step.Database?.IsUndoOptional == true;
 
     private static string FormatAddress(PlannedDatabase database)
     {
-        var address = database.Endpoint + new Uri(database.Url).AbsolutePath;
+        var address = database.FormatEndpoint() + new Uri(database.Url).AbsolutePath;
         return database.Jump is { } jump ? $"{address} via {jump.Address}:{jump.Port}" : address;
     }
 }

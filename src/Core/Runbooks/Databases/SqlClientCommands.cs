@@ -1,8 +1,9 @@
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
-/// <summary>Translates psql's backslash commands to queries of the catalog, for both engines. Each query is a proven read.</summary>
+/// <summary>Translates psql's backslash commands to queries of the catalog, for every engine. Each query is a proven read.</summary>
 public static class SqlClientCommands
 {
     public const string Summary = @"\d, \dt, \di, \dv, \ds, \df, \dn, \du, \dp, \dx, \dconfig, \l, \sf and \sv";
@@ -11,9 +12,9 @@ public static class SqlClientCommands
         $@"Cavra does not know this backslash command. Write SQL, or one of {Summary} on a line of its own. To export rows, send \copy ... TO 'FILE' on its own with `cavra sql`.";
 
     /// <summary>Replaces each command with its SQL, and removes those that only format output. Returns null if one is unknown.</summary>
-    public static string? Translate(string text, bool isPostgres)
+    public static string? Translate(string text, SqlEngine engine)
     {
-        var tokens = SqlTokenizer.Tokenize(text, SqlScript.GetDialect(isPostgres));
+        var tokens = SqlTokenizer.Tokenize(text, engine.Dialect);
         var sql = new StringBuilder();
         var copied = Index.Start;
         foreach (var (index, token) in tokens.Items.Index().Where(pair => pair.Item.Kind == SqlTokenKind.ClientCommand))
@@ -21,7 +22,7 @@ public static class SqlClientCommands
             var line = token.Text.TrimEnd().TrimEnd(';');
             // Ending an unfinished statement could cut off its WHERE clause.
             var isBetweenStatements = index == 0 || tokens.Items[index - 1].Matches(";") || tokens.Items[index - 1].Kind == token.Kind;
-            if ((!isBetweenStatements && line is not ("g" or "gx")) || TranslateLine(line, isPostgres) is not { } query)
+            if ((!isBetweenStatements && line is not ("g" or "gx")) || TranslateLine(line, engine) is not { } query)
                 return null;
             sql.Append(text[copied..tokens.Ranges[index].Start]).Append(query);
             copied = tokens.Ranges[index].End;
@@ -30,7 +31,7 @@ public static class SqlClientCommands
         return sql.Append(text[copied..]).ToString();
     }
 
-    private static string? TranslateLine(string line, bool isPostgres)
+    private static string? TranslateLine(string line, SqlEngine engine)
     {
         var words = line.Split([' ', '\t'], 2, StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (words is ["g" or "gx"])
@@ -39,7 +40,7 @@ public static class SqlClientCommands
             return "";
         if (words is ["pset", "pager off"] or ["set", "ON_ERROR_STOP on" or "ON_ERROR_STOP 1"])
             return "";
-        if (words.Length == 0 || SqlNamePattern.Parse(words.ElementAtOrDefault(1) ?? "", isPostgres) is not { } pattern)
+        if (words.Length == 0)
             return null;
         var name = words[0].TrimEnd('+') switch
         {
@@ -49,7 +50,7 @@ public static class SqlClientCommands
             var other => other,
         };
         var isDetailed = words[0].EndsWith('+');
-        var query = isPostgres ? PostgresCatalogQueries.Find(name, pattern, isDetailed) : MySqlCatalogQueries.Find(name, pattern, isDetailed);
+        var query = engine.Scripts.FindCatalogQuery(name, words.ElementAtOrDefault(1) ?? "", isDetailed);
         return query is null ? null : query + ";";
     }
 }

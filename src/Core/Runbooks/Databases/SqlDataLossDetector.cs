@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
@@ -9,10 +10,10 @@ public static class SqlDataLossDetector
     private static readonly string[] DestructiveKinds =
         [SqlStatementClassifier.DropDatabase, SqlStatementClassifier.Truncate, SqlStatementClassifier.Delete, SqlStatementClassifier.UpdateAll];
 
-    public static bool DestroysData(string sql, bool isPostgres)
+    public static bool DestroysData(string sql, SqlEngine engine)
     {
         var kinds = new HashSet<string>(StringComparer.Ordinal);
-        SqlStatementClassifier.CollectStatementKinds(sql, SqlScript.GetDialect(isPostgres), kinds);
+        SqlStatementClassifier.CollectStatementKinds(sql, engine.Dialect, kinds);
         return DestroysData(kinds, [sql]);
     }
 

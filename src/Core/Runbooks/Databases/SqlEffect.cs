@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Databases;
@@ -20,7 +21,7 @@ public sealed record SqlEffect(long? Rows, ImmutableArray<string>? Tables)
     {
         if (step.Database is not { } database || SqlScript.IsCheck(step.Command))
             return new(0, []);
-        var named = step.Undo is null ? FindNamedTables(step, database.IsPostgres) : [];
+        var named = step.Undo is null ? FindNamedTables(step, database.GetEngine()) : [];
         if (!database.CanWrite || step.Outputs is { IsDefault: false } and [{ Ignore.IsDefault: false }])
             return new(0, named);
         if (step.Preview is not { IsAuto: true } preview)
@@ -34,11 +35,11 @@ public sealed record SqlEffect(long? Rows, ImmutableArray<string>? Tables)
         return new(rows, tables == "*" || named is null ? null : [.. named.Value.Union(changed, StringComparer.Ordinal)]);
     }
 
-    private static ImmutableArray<string>? FindNamedTables(PlannedStep step, bool isPostgres)
+    private static ImmutableArray<string>? FindNamedTables(PlannedStep step, SqlEngine engine)
     {
         StepCommand[] commands = step.Rollback is { Automatic: false } rollback ? [step.Command, rollback.Command] : [step.Command];
-        var lists = commands.SelectMany(command => SqlScript.Parse(command, isPostgres, out _))
-            .Select(statement => SqlTableFinder.FindTables(statement.Text, SqlScript.GetDialect(isPostgres))).ToList();
+        var lists = commands.SelectMany(command => SqlScript.Parse(command, engine, out _))
+            .Select(statement => SqlTableFinder.FindTables(statement.Text, engine.Dialect)).ToList();
         return lists.Contains(null) ? null : [.. lists.SelectMany(list => list!).Distinct(StringComparer.Ordinal)];
     }
 }

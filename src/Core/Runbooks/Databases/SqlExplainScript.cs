@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Databases;
@@ -8,24 +9,24 @@ namespace Cavra.Actors.Runbooks.Databases;
 public static class SqlExplainScript
 {
     /// <summary>Returns false if the step also has a query, which must not run as the write user.</summary>
-    public static bool ExplainsChanges(StepCommand command, bool isPostgres)
+    public static bool ExplainsChanges(StepCommand command, SqlEngine engine)
     {
-        var texts = SqlScript.Parse(command, isPostgres, out _).Select(statement => statement.Text).ToList();
-        return texts.TrueForAll(text => OnlyExplains(text, isPostgres) || IsPlainSetting(text, isPostgres))
-            && !texts.TrueForAll(text => SqlScript.IsProvenRead(text, isPostgres));
+        var texts = SqlScript.Parse(command, engine, out _).Select(statement => statement.Text).ToList();
+        return texts.TrueForAll(text => OnlyExplains(text, engine) || IsPlainSetting(text, engine))
+            && !texts.TrueForAll(text => SqlScript.IsProvenRead(text, engine));
     }
 
     /// <summary>Returns whether the statement is an <c>EXPLAIN</c> without <c>ANALYZE</c> that calls only known functions.</summary>
-    public static bool OnlyExplains(string statement, bool isPostgres) => ReadOnlySqlParser.OnlyExplains(statement, SqlScript.GetDialect(isPostgres));
+    public static bool OnlyExplains(string statement, SqlEngine engine) => ReadOnlySqlParser.OnlyExplains(statement, engine.Dialect);
 
     /// <summary>Returns the user as whom a step's SQL runs.</summary>
     public static DatabaseLogin SelectLogin(StepCommand command, PlannedDatabase database) =>
-        database.Writer is { } writer && (database.CanWrite || ExplainsChanges(command, database.IsPostgres)) ? writer : database.Reader;
+        database.Writer is { } writer && (database.CanWrite || ExplainsChanges(command, database.GetEngine())) ? writer : database.Reader;
 
     /// <summary>Returns a query that stands for such a step in the analysis. Rules that match arguments still see its text.</summary>
     internal static string ToQuery(string sql) => $"SELECT '{sql.Replace('\\', ' ').Replace("'", "''", StringComparison.Ordinal)}'";
 
-    private static bool IsPlainSetting(string statement, bool isPostgres) =>
-        SqlStatementAnalyzer.ListWords(statement, isPostgres) is ["set" or "use", .. var rest] && !rest.Contains("(")
-        && SqlScript.IsProvenRead(statement, isPostgres);
+    private static bool IsPlainSetting(string statement, SqlEngine engine) =>
+        SqlStatementAnalyzer.ListWords(statement, engine) is ["set" or "use", .. var rest] && !rest.Contains("(")
+        && SqlScript.IsProvenRead(statement, engine);
 }

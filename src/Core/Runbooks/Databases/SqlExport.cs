@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
@@ -13,7 +14,7 @@ public sealed record SqlExport(string Query, string Source, string Rest)
     private static readonly string[] CsvWords = ["with", "(", ")", ",", "format", "csv", "header", "true", "on"];
 
     /// <summary>The options in lowercase, with an empty word for each string.</summary>
-    public string[] Options => SqlStatementAnalyzer.ListWords(Rest, isPostgres: true)[1..];
+    public string[] Options => SqlStatementAnalyzer.ListWords(Rest, SqlEngines.Default)[1..];
 
     public bool IsBinary => Options.Contains("binary") || Rest.Contains("'binary'", StringComparison.OrdinalIgnoreCase);
 
@@ -23,7 +24,7 @@ public sealed record SqlExport(string Query, string Source, string Rest)
     /// <summary>Splits the text after the word <c>COPY</c>. Returns null if it does not export.</summary>
     public static SqlExport? Split(string text)
     {
-        var tokens = SqlTokenizer.Tokenize(text, SqlDialect.Postgres);
+        var tokens = SqlTokenizer.Tokenize(text, SqlEngines.Default.Dialect);
         var items = tokens.Items.ToArray();
         var nameLength = items is [{ IsName: true }, { Text: "." }, { IsName: true }, ..] ? 3 : 1;
         var open = items is [{ IsName: true }, ..] ? nameLength : 0;
@@ -43,12 +44,12 @@ public sealed record SqlExport(string Query, string Source, string Rest)
     /// <summary>Returns null unless the statement sends rows to the client, and its options are only words and constants.</summary>
     public static SqlExport? Parse(string statement)
     {
-        var tokens = SqlTokenizer.Tokenize(statement, SqlDialect.Postgres);
+        var tokens = SqlTokenizer.Tokenize(statement, SqlEngines.Default.Dialect);
         if (tokens.IsAmbiguous || tokens.Items is not [var first, ..] || !first.Matches("copy")
             || Split(statement[tokens.Ranges[0].End..]) is not { } export)
             return null;
 
-        var rest = SqlTokenizer.Tokenize(export.Rest, SqlDialect.Postgres).Items;
+        var rest = SqlTokenizer.Tokenize(export.Rest, SqlEngines.Default.Dialect).Items;
         var hasOnlyOptions = rest.All(token => token.IsName || token.IsString || token.Text is "(" or ")" or "," or "*" or "0" or "1");
         return rest is [var destination, ..] && destination.Matches("stdout") && hasOnlyOptions ? export : null;
     }

@@ -9,7 +9,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
-/// <summary>Adds the declared types of inputs and answers to a step's SQL. MySQL would read the text <c>true</c> as false.</summary>
+/// <summary>Adds the declared types of inputs and answers to a step's SQL.</summary>
 internal sealed class SqlInputTypePlanner(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)
 {
     public RunbookStep AddInputTypes(RunbookStep step)
@@ -20,7 +20,7 @@ internal sealed class SqlInputTypePlanner(PlanningRequest request, IReadOnlyDict
             return step;
         return RewriteCommands(step, command => command with
         {
-            Argv = [.. command.Argv.Select(sql => SqlParameterTypes.MarkTemplates(sql, database.IsPostgres, FindType))],
+            Argv = [.. command.Argv.Select(sql => SqlParameterTypes.MarkTemplates(sql, database.GetEngine(), FindType))],
         });
     }
 
@@ -34,7 +34,7 @@ internal sealed class SqlInputTypePlanner(PlanningRequest request, IReadOnlyDict
     private StepCommand MarkConnectorCommand(StepCommand command)
     {
         var values = StepOutputSubstitution.AddOutputPlaceholders(inputs, StepOutputSubstitution.GetReferencedOutputs(command));
-        if (SqlStepRequest.Parse(ListInputExpander.ExpandArguments(command.Argv, values).Texts, out _) is not { IsPostgres: false } call)
+        if (SqlStepRequest.Parse(ListInputExpander.ExpandArguments(command.Argv, values).Texts, out _) is not { } call)
             return command;
         var argv = command.Argv.ToList();
         // The first statement follows the URL, and each other one follows a separator.
@@ -42,7 +42,7 @@ internal sealed class SqlInputTypePlanner(PlanningRequest request, IReadOnlyDict
         foreach (var statement in call.Statements)
         {
             if (argv[position + 1] == statement.Text)
-                argv[position + 1] = SqlParameterTypes.MarkMySqlPlaceholders(statement, FindType);
+                argv[position + 1] = call.Engine.Scripts.MarkPlaceholders(statement, FindType);
             position = argv.IndexOf(SqlStepRequest.Separator, position + 1);
         }
 

@@ -9,14 +9,14 @@ internal sealed record SqlNamePattern(string Text, string? Schema, string Name)
     public bool HasWildcards => $"{Schema}{Name}".AsSpan().ContainsAny('*', '?');
 
     /// <summary>Returns null if the text is not a pattern. An empty text matches everything.</summary>
-    public static SqlNamePattern? Parse(string text, bool isPostgres)
+    public static SqlNamePattern? Parse(string text, bool lowercasesNames)
     {
         if (text.Length == 0)
             return new(text, null, "*");
-        if (PatternRegex.Match(isPostgres ? text : text.Replace('`', '"')) is not { Success: true } match)
+        if (PatternRegex.Match(text) is not { Success: true } match)
             return null;
         var parts = match.Groups["part"].Captures.Select(part => part.Value)
-            .Select(part => isPostgres && !part.StartsWith('"') ? part.ToLowerInvariant() : part.Trim('"')).ToList();
+            .Select(part => lowercasesNames && !part.StartsWith('"') ? part.ToLowerInvariant() : part.Trim('"')).ToList();
         return new(text, parts.Count > 1 ? parts[0] : null, parts[^1]);
     }
 

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
@@ -10,7 +11,7 @@ namespace Cavra.Actors.Runbooks.Databases;
 /// Carries an input's declared type to the worker as a comment after its placeholder, such as <c>$1/*:boolean*/</c>. The type is thus part of
 /// the approved command and its digest.
 /// </summary>
-public static partial class SqlParameterTypes
+public static class SqlParameterTypes
 {
     private static readonly Dictionary<InputType, string> Markers = new()
     {
@@ -34,44 +35,11 @@ public static partial class SqlParameterTypes
     public static string FormatWithoutMarkers(StepCommand command) =>
         command.Shell ? HideMarkersInText(command.Argv[0]) : new StepCommand { Argv = [.. command.Argv.Select(HideMarkers)] }.ToString();
 
-    /// <summary>Casts each typed parameter to the type that PostgreSQL would give its value as a literal.</summary>
-    public static SqlStatement AddPostgresCasts(SqlStatement statement)
-    {
-        var text = AppendToPlaceholders(statement.Text, isPostgres: true, index => statement.Types.ElementAtOrDefault(index) switch
-        {
-            InputType.String => "",
-            _ when statement.Values[index].Length == 0 => "",
-            InputType.Boolean => "::boolean ",
-            _ when int.TryParse(statement.Values[index], CultureInfo.InvariantCulture, out _) => "::integer ",
-            _ when long.TryParse(statement.Values[index], CultureInfo.InvariantCulture, out _) => "::bigint ",
-            _ => "::numeric ",
-        });
-        return statement with { Text = text };
-    }
-
-    /// <summary>Casts numbers that the driver must send as text, with which the server would calculate in floating point.</summary>
-    public static SqlStatement AddMySqlCasts(SqlStatement statement, int maxLength)
-    {
-        if (statement.Types.IsEmpty)
-            return statement;
-        var text = new StringBuilder(statement.Text);
-        foreach (var (index, end) in FindPlaceholderEnds(statement.Text, isPostgres: false).Take(statement.Types.Length).Index().Reverse())
-        {
-            var value = statement.Values[index];
-            if (statement.Types[index] == InputType.String || value.Length <= maxLength || value.AsSpan().ContainsAny('e', 'E'))
-                continue;
-            var scale = value.Split('.') is [_, var fraction] ? fraction.Length : 0;
-            text.Insert(end, FormattableString.Invariant($" AS DECIMAL(65, {scale}))")).Insert(end - 1, "CAST(");
-        }
-
-        return statement with { Text = text.ToString() };
-    }
-
     internal static bool HasMarkers(PlannedStep step) =>
         new[] { step.Command, step.Rollback?.Command, step.Preview?.Command }.Any(command => command?.Argv.Any(HasMarkers) == true);
 
     /// <summary>Marks the templates in a database step's SQL. A quoted template stays text.</summary>
-    internal static string MarkTemplates(string sql, bool isPostgres, Func<string, InputType> getType)
+    internal static string MarkTemplates(string sql, SqlEngine engine, Func<string, InputType> getType)
     {
         var marked = new StringBuilder(sql);
         foreach (var input in InputTemplateParser.Parse(sql).OfType<TemplatePart.InputReference>().Reverse())
@@ -80,32 +48,30 @@ public static partial class SqlParameterTypes
             var before = sql.AsSpan(0, input.Index);
             var after = sql.AsSpan(input.Index + input.Length);
             var isQuoted = before.EndsWith('\'') && after.StartsWith('\'');
-            // PostgreSQL takes the type from the column in `id = $1`, so such a step runs correctly on a worker without the capability.
-            var isInferred = isPostgres && type != InputType.Number && ComparisonRegex.IsMatch(before) && OperandEndRegex().IsMatch(after);
-            if (!isQuoted && !isInferred)
+            if (!isQuoted && !engine.Scripts.InfersType(type, before, after))
                 marked.Insert(input.Index + input.Length, Markers.GetValueOrDefault(type));
         }
 
         return marked.ToString();
     }
 
-    /// <summary>Marks the <c>?</c> placeholders of a <c>connector: sql</c> step. Lists must already be expanded to one template per item.</summary>
-    internal static string MarkMySqlPlaceholders(SqlStatement statement, Func<string, InputType> getType) =>
-        AppendToPlaceholders(statement.Text, isPostgres: false, index =>
+    /// <summary>Marks the placeholders of a <c>connector: sql</c> step. Lists must already be expanded to one template per item.</summary>
+    internal static string MarkPlaceholders(SqlStatement statement, SqlEngine engine, Func<string, InputType> getType) =>
+        AppendToPlaceholders(statement.Text, engine, index =>
         {
             var parts = InputTemplateParser.Parse(statement.Values.ElementAtOrDefault(index) ?? "");
             return parts is [TemplatePart.InputReference input] ? Markers.GetValueOrDefault(getType(input.Name), "") : "";
         });
 
     /// <summary>Moves the markers from a statement's text to its <see cref="SqlStatement.Types"/>.</summary>
-    internal static SqlStatement ReadMarkers(SqlStatement statement, bool isPostgres)
+    internal static SqlStatement ReadMarkers(SqlStatement statement, SqlEngine engine)
     {
         if (!HasMarkers(statement.Text))
             return statement;
         var text = new StringBuilder();
         var types = new List<InputType>();
         var copied = 0;
-        foreach (var end in FindPlaceholderEnds(statement.Text, isPostgres).Take(statement.Values.Length))
+        foreach (var end in FindPlaceholderEnds(statement.Text, engine).Take(statement.Values.Length))
         {
             var marker = Markers.FirstOrDefault(pair => statement.Text.AsSpan(end).StartsWith(pair.Value), new(InputType.String, ""));
             types.Add(marker.Key);
@@ -118,27 +84,21 @@ public static partial class SqlParameterTypes
 
     private static bool HasMarkers(string text) => Markers.Values.Any(marker => text.Contains(marker, StringComparison.Ordinal));
 
-    private static string AppendToPlaceholders(string sql, bool isPostgres, Func<int, string> getSuffix)
+    internal static string AppendToPlaceholders(string sql, SqlEngine engine, Func<int, string> getSuffix)
     {
         var text = new StringBuilder(sql);
-        foreach (var (index, end) in FindPlaceholderEnds(sql, isPostgres).Index().Reverse())
+        foreach (var (index, end) in FindPlaceholderEnds(sql, engine).Index().Reverse())
             text.Insert(end, getSuffix(index));
         return text.ToString();
     }
 
-    private static IEnumerable<int> FindPlaceholderEnds(string sql, bool isPostgres)
+    internal static IEnumerable<int> FindPlaceholderEnds(string sql, SqlEngine engine)
     {
-        var tokens = SqlTokenizer.Tokenize(sql, SqlScript.GetDialect(isPostgres));
+        var tokens = SqlTokenizer.Tokenize(sql, engine.Dialect);
         return tokens.Items.Zip(tokens.Ranges)
             .Where(pair => pair.First is { Kind: SqlTokenKind.Value, Text: ['$' or '?', ..] })
             .Select(pair => pair.Second.End.Value);
     }
-
-    private static BoundedRegex ComparisonRegex => field ??= new(
-        """[\w"]\s*([<>!]?=|<>?|>)\s*\z""", RegexOptions.ExplicitCapture | RegexOptions.RightToLeft);
-
-    [GeneratedRegex(@"\A\s*([\w,;)]|\z)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
-    private static partial Regex OperandEndRegex();
 
     private static BoundedRegex DisplayedMarkerRegex => field ??= new(
         @"(?<=\$[0-9]+|\?|\}\})/\*:(integer|number|boolean)\*/(?=[\s,;)+*/%<>=:|-]|$)", RegexOptions.ExplicitCapture);

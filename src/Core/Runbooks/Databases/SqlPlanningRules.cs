@@ -28,7 +28,7 @@ internal sealed class SqlPlanningRules : ITypedCommandRules, IStepDefaults, ICha
         if (!RowChangeDefaults.CanRunUnsaved(context.Request))
             return planned;
         planned = planned with { Database = database with { IsUndoOptional = true } };
-        if (database.IsPostgres || !step.Rollback.IsDefault || planned.Rollback is null)
+        if (!database.GetEngine().Rows.OnlyOffersUndo || !step.Rollback.IsDefault || planned.Rollback is null)
             return planned;
         return planned with { Rollback = planned.Rollback with { IsOnlyOffered = true } };
     }

@@ -61,5 +61,5 @@ internal sealed class SqlPreviewPlanner : IPreviewPlanner
     private static bool IsIndependent(PlannedStep step, PlannedStep earlier) =>
         !earlier.IsChange || (earlier.Database is { } other && other.Name != step.Database!.Name && other.Url != step.Database.Url);
 
-    private static bool KeepsSchema(PlannedStep step) => step.Database?.IsPostgres == true && RowChangeDetector.IsRowChange(step.Command);
+    private static bool KeepsSchema(PlannedStep step) => step.Database?.GetEngine().Rows.KeepsSchema(step.Command) == true;
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 
@@ -22,96 +23,85 @@ public static class SqlScript
     public static bool IsPrecheck(StepCommand command) => command.Argv is [PrecheckCommand];
 
     /// <summary>Splits SQL without parameters into statements, and does not validate them.</summary>
-    public static ImmutableArray<string> SplitText(string sql, bool isPostgres) =>
-        [.. Split(new() { Argv = [sql] }, isPostgres, out _).Select(statement => statement.Text)];
+    public static ImmutableArray<string> SplitText(string sql, SqlEngine engine) =>
+        [.. Split(new() { Argv = [sql] }, engine, out _).Select(statement => statement.Text)];
 
     /// <summary>Joins statements, any of which can end in a comment.</summary>
     public static string JoinTexts(IEnumerable<string> statements) => string.Join('\n', statements.Select(AddSemicolon));
 
-    /// <summary>Joins statements that have been split before. A MySQL program gets its <c>DELIMITER</c> lines back.</summary>
-    public static string JoinStatements(IEnumerable<string> statements, bool isPostgres) => string.Join('\n', statements.Select(text =>
-        !isPostgres && text.Contains(';', StringComparison.Ordinal) && MySqlDelimiters.IsProgram(text)
-            ? MySqlDelimiters.Wrap(text)
-            : AddSemicolon(text)));
+    /// <summary>Joins statements that have been split before, so that they are split in the same places again.</summary>
+    public static string JoinStatements(IEnumerable<string> statements, SqlEngine engine) =>
+        string.Join('\n', statements.Select(text => engine.Scripts.Wrap(text) ?? AddSemicolon(text)));
 
-    public static bool IsProvenRead(string statement, bool isPostgres) =>
-        ReadOnlySqlParser.IsReadOnly(SqlReadSettings.ToQuery(statement, isPostgres), GetDialect(isPostgres));
+    public static bool IsProvenRead(string statement, SqlEngine engine) =>
+        ReadOnlySqlParser.IsReadOnly(SqlReadSettings.ToQuery(statement, engine), engine.Dialect);
 
     /// <summary>Returns the statements with the server's own placeholders. If the text is invalid, returns none and sets the message.</summary>
-    public static ImmutableArray<SqlStatement> Parse(StepCommand command, bool isPostgres, out string? problem)
+    public static ImmutableArray<SqlStatement> Parse(StepCommand command, SqlEngine engine, out string? problem)
     {
-        var statements = SqlTransactionBlock.Unwrap(Split(command, isPostgres, out var tokens), isPostgres);
-        problem = FindProblem(command, tokens, statements, isPostgres);
-        return problem is null ? [.. statements.Select(statement => SqlParameterTypes.ReadMarkers(statement, isPostgres))] : [];
+        var statements = SqlTransactionBlock.Unwrap(Split(command, engine, out var tokens), engine);
+        problem = FindProblem(command, tokens, statements, engine);
+        return problem is null ? [.. statements.Select(statement => SqlParameterTypes.ReadMarkers(statement, engine))] : [];
     }
 
     /// <summary>Returns whether the statement only changes a setting of its session.</summary>
-    public static bool IsSetting(SqlStatement statement, bool isPostgres) => GetKeywords(statement, isPostgres) is ["set", ..];
+    public static bool IsSetting(SqlStatement statement, SqlEngine engine) => GetKeywords(statement, engine) is ["set", ..];
+
+    /// <summary>Returns whether all statements but one are settings.</summary>
+    public static bool HasOneAction(IEnumerable<SqlStatement> statements, SqlEngine engine) =>
+        statements.Count(each => !IsSetting(each, engine)) == 1;
 
     /// <summary>Returns whether the statement seems to be a read. Only the read-only transaction makes it one.</summary>
-    public static bool LooksLikeQuery(SqlStatement statement, bool isPostgres)
+    public static bool LooksLikeQuery(SqlStatement statement, SqlEngine engine)
     {
-        var query = SqlReadSettings.ToQuery(statement.Text, isPostgres);
-        return ReadOnlySqlParser.IsReadOnly(query, GetDialect(isPostgres)) || SqlStatementClassifier.LooksLikeQuery(query, GetDialect(isPostgres));
+        var query = SqlReadSettings.ToQuery(statement.Text, engine);
+        return ReadOnlySqlParser.IsReadOnly(query, engine.Dialect) || SqlStatementClassifier.LooksLikeQuery(query, engine.Dialect);
     }
 
     /// <summary>Returns whether the server reports how many rows the statement changes, and can still roll them back.</summary>
-    public static bool HasRowCount(SqlStatement statement, bool isPostgres) =>
-        IsProvenRead(statement.Text, isPostgres) || (isPostgres && (IsSetting(statement, isPostgres) || SqlRowScript.IsCheckingQuery(statement.Text)))
-        || (GetKeywords(statement, isPostgres) is ["insert" or "update" or "delete" or "merge" or "replace", ..] words
-            && (isPostgres || !words.Contains("returning")));
+    public static bool HasRowCount(SqlStatement statement, SqlEngine engine) =>
+        IsProvenRead(statement.Text, engine) || engine.Statements.HasRowCount(GetKeywords(statement, engine), statement.Text);
 
     /// <summary>Returns a problem if a server could split the text differently.</summary>
-    internal static string? FindUnclearEnd(string sql, bool isPostgres) =>
-        sql.TrimEnd().TrimEnd(';').Contains(';', StringComparison.Ordinal) && Tokenize(sql, isPostgres, out _).IsAmbiguous
+    internal static string? FindUnclearEnd(string sql, SqlEngine engine) =>
+        sql.TrimEnd().TrimEnd(';').Contains(';', StringComparison.Ordinal) && engine.Scripts.Tokenize(sql, engine.Dialect, out _).IsAmbiguous
             ? "Where these statements end depends on the server's settings. Send one at a time, and write '' for a quote in a string."
-                + (!isPostgres && sql.Contains("/*!", StringComparison.Ordinal) ? " Remove the /*! comments, which the server may execute." : "")
+                + engine.Scripts.AdviseOnUnclearEnd(sql)
             : null;
-
-    internal static SqlDialect GetDialect(bool isPostgres) => isPostgres ? SqlDialect.Postgres : SqlDialect.MySql;
 
     private static string AddSemicolon(string text) =>
         text.Contains("--", StringComparison.Ordinal) || text.Contains('#', StringComparison.Ordinal) ? text + "\n;" : text + ";";
 
-    /// <param name="source">The text that the tokens' ranges refer to.</param>
-    private static SqlTokenizeResult Tokenize(string sql, bool isPostgres, out string source)
-    {
-        var script = isPostgres ? null : new MySqlDelimiters(sql);
-        source = script?.Text ?? sql;
-        return script?.Tokenize() ?? SqlTokenizer.Tokenize(sql, SqlDialect.Postgres);
-    }
+    private static string[] GetKeywords(SqlStatement statement, SqlEngine engine) =>
+        [.. SqlTokenizer.Tokenize(statement.Text, engine.Dialect).Items.Select(t => t.Kind == SqlTokenKind.Word ? t.Text : "")];
 
-    private static string[] GetKeywords(SqlStatement statement, bool isPostgres) =>
-        [.. SqlTokenizer.Tokenize(statement.Text, GetDialect(isPostgres)).Items.Select(t => t.Kind == SqlTokenKind.Word ? t.Text : "")];
-
-    private static string? FindProblem(StepCommand command, SqlTokenizeResult tokens, List<SqlStatement> statements, bool isPostgres)
+    private static string? FindProblem(StepCommand command, SqlTokenizeResult tokens, List<SqlStatement> statements, SqlEngine engine)
     {
         if (tokens.Items.Any(token => token.Kind == SqlTokenKind.ClientCommand))
             return SqlClientCommands.UnknownMessage;
         if (statements.Count is 0 or > MaxStatements)
             return $"The SQL must have 1 to {MaxStatements} statements.";
-        if (tokens.IsAmbiguous && FindUnclearEnd(isPostgres ? command.Argv[0] : MySqlQuotes.Rewrite(command.Argv[0]), isPostgres) is { } unclear)
+        if (tokens.IsAmbiguous && FindUnclearEnd(engine.Scripts.NormalizeQuotes(command.Argv[0]), engine) is { } unclear)
             return unclear;
         if (statements.Sum(statement => statement.Values.Length) != command.Argv.Length - 1)
             return "An input is sent as a parameter, so it must stand for a whole value. "
                 + "It cannot be part of a string, name or comment. To build a string, use || or concat().";
-        if (statements.Exists(s => GetKeywords(s, isPostgres) is ["copy", .. var words] && (words.Contains("stdin") || words.Contains("stdout"))))
+        if (statements.Exists(s => GetKeywords(s, engine) is ["copy", .. var words] && (words.Contains("stdin") || words.Contains("stdout"))))
             return "COPY cannot use STDIN or STDOUT here. Use INSERT, or export rows with \\copy in `cavra sql`.";
-        if (GetKeywords(statements[^1], isPostgres) is ["rollback"])
+        if (GetKeywords(statements[^1], engine) is ["rollback"])
             return "A step is one transaction, and only reads can end in ROLLBACK. To see how a change would run, use EXPLAIN.";
-        if (!statements.Exists(statement => ControlsTransaction(GetKeywords(statement, isPostgres))))
+        if (!statements.Exists(statement => ControlsTransaction(GetKeywords(statement, engine))))
             return null;
-        return !isPostgres && statements.Exists(statement => MySqlDelimiters.IsProgram(statement.Text) && !statement.Text.Contains(';'))
-            ? "A semicolon ends the definition too early. Put it between the lines `DELIMITER //` and `DELIMITER ;`, and end it with //."
-            : "A step is one transaction. Remove BEGIN, COMMIT and ROLLBACK, or use several steps.";
+        return engine.Scripts.FindSplitProgram(statements.Select(statement => statement.Text))
+            ?? "A step is one transaction. Remove BEGIN, COMMIT and ROLLBACK, or use several steps.";
     }
 
     internal static bool ControlsTransaction(string[] keywords) => keywords is not ["begin", "not", "atomic", ..]
         and (["begin" or "commit" or "end" or "rollback" or "abort" or "xa", ..] or ["start" or "prepare", "transaction", ..]);
 
-    private static List<SqlStatement> Split(StepCommand command, bool isPostgres, out SqlTokenizeResult tokens)
+    private static List<SqlStatement> Split(StepCommand command, SqlEngine engine, out SqlTokenizeResult tokens)
     {
-        tokens = Tokenize(command.Argv[0], isPostgres, out var source);
+        tokens = engine.Scripts.Tokenize(command.Argv[0], engine.Dialect, out var source);
         var statements = new List<SqlStatement>();
         var text = new StringBuilder();
         var values = new List<string>();
@@ -132,7 +122,7 @@ public static class SqlScript
                 && int.TryParse(digits, CultureInfo.InvariantCulture, out var number) && number > 0 && number < command.Argv.Length)
             {
                 values.Add(command.Argv[number]);
-                text.Append(source[copied..start]).Append(isPostgres ? "$" + values.Count.ToString(CultureInfo.InvariantCulture) : "?");
+                text.Append(source[copied..start]).Append(engine.Scripts.FormatPlaceholder(values.Count));
                 copied = start + 1 + digits.Length;
             }
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Sessions;
@@ -13,11 +14,11 @@ namespace Cavra.Actors.Runbooks.Databases;
 public static class SqlSecretReferences
 {
     /// <summary>Replaces each marked reference with the SQL that the function returns for its name.</summary>
-    public static string Replace(string sql, bool isPostgres, Func<string, string> getSql)
+    public static string Replace(string sql, SqlEngine engine, Func<string, string> getSql)
     {
         if (!sql.Contains(SqlToken.SecretMarker, StringComparison.Ordinal))
             return sql;
-        var tokens = SqlTokenizer.Tokenize(sql, SqlScript.GetDialect(isPostgres));
+        var tokens = SqlTokenizer.Tokenize(sql, engine.Dialect);
         var text = new StringBuilder();
         var copied = 0;
         foreach (var (token, range) in tokens.Items.Zip(tokens.Ranges).Where(pair => pair.First.IsSecret))
@@ -30,16 +31,16 @@ public static class SqlSecretReferences
     }
 
     /// <summary>Returns whether the statement manages an account, and therefore takes no parameters.</summary>
-    public static bool ManagesAccount(string statement, bool isPostgres) => SqlStatementAnalyzer.ListWords(statement, isPostgres)
+    public static bool ManagesAccount(string statement, SqlEngine engine) => SqlStatementAnalyzer.ListWords(statement, engine)
         is ["create" or "alter", "user" or "role", ..] or ["create", "or", "replace", "user", ..]
         or ["set", "password", ..] or ["grant" or "change", ..];
 
     internal static string HideMarkers(string sql) => sql.Replace("'" + SqlToken.SecretMarker, "'", StringComparison.Ordinal);
 
-    internal static string Mark(string sql, bool isPostgres, SqlSecrets secrets)
+    internal static string Mark(string sql, SqlEngine engine, SqlSecrets secrets)
     {
         var text = new StringBuilder(sql);
-        foreach (var reference in FindUnmarked(sql, isPostgres).Where(found => secrets.Names.Contains(found.Name)).Reverse())
+        foreach (var reference in FindUnmarked(sql, engine).Where(found => secrets.Names.Contains(found.Name)).Reverse())
             text.Insert(reference.End, SqlToken.SecretMarker);
         return text.ToString();
     }
@@ -62,8 +63,8 @@ public static class SqlSecretReferences
         return sql;
     }
 
-    /// <summary>Lists the values of a MySQL statement in order: the name of each secret, and null for each <c>?</c>.</summary>
-    public static IEnumerable<string?> ListMySqlValues(string statement) => SqlTokenizer.Tokenize(statement, SqlDialect.MySql).Items
+    /// <summary>Lists the values of a statement in order: the name of each secret, and null for each <c>?</c>.</summary>
+    public static IEnumerable<string?> ListValues(string statement, SqlEngine engine) => SqlTokenizer.Tokenize(statement, engine.Dialect).Items
         .Where(token => token is { IsSecret: true } or { Kind: SqlTokenKind.Value, Text: "?" })
         .Select(token => token.IsSecret ? token.Text : null);
 
@@ -71,54 +72,54 @@ public static class SqlSecretReferences
     internal static string? FindProblem(PlannedStep step, PlannedDatabase database)
     {
         var sql = step.Command.Argv[0];
-        var isPostgres = database.IsPostgres;
+        var engine = database.GetEngine();
         if (step.Credentials.Any(use => use.SealedValue is not null))
-            return FindInputProblem(step, isPostgres);
+            return FindInputProblem(step, engine);
         var names = database.Secrets?.Names ?? [];
         if (step.Rollback is { Automatic: false, Command.Argv: [var rollback, ..] } && RefersToSecret(rollback, database))
             return "A rollback cannot use a secret value, because it may run after the value has expired.";
-        var used = ListMarked(sql, isPostgres);
-        var unmarked = FindUnmarked(sql, isPostgres).Where(found => found.StartsValue).Select(found => found.Name);
+        var used = ListMarked(sql, engine);
+        var unmarked = FindUnmarked(sql, engine).Where(found => found.StartsValue).Select(found => found.Name);
         if (used.Except(names, StringComparer.Ordinal).Concat(unmarked).FirstOrDefault() is { } missing)
             return $":'{missing}' has no value. To type it without echo, use `cavra sql --secret {missing}`, or pass `--secret-file {missing}=FILE`.";
         if (names.Except(used, StringComparer.Ordinal).FirstOrDefault() is { } unused)
             return $"The SQL does not use the secret {unused}. Write :'{unused}' in place of a whole string, and not inside a string or a DO block.";
-        return names.IsEmpty ? null : FindPlaceProblem(sql, isPostgres);
+        return names.IsEmpty ? null : FindPlaceProblem(sql, engine);
     }
 
     /// <summary>A secret input stays with its run, so a rollback can use it too.</summary>
-    private static string? FindInputProblem(PlannedStep step, bool isPostgres)
+    private static string? FindInputProblem(PlannedStep step, SqlEngine engine)
     {
         StepCommand[] commands = step.Rollback is { Automatic: false } rollback ? [step.Command, rollback.Command] : [step.Command];
-        return commands.Select(command => command.Argv[0]).Where(sql => ListMarked(sql, isPostgres).Count > 0)
-            .Select(sql => FindPlaceProblem(sql, isPostgres)).FirstOrDefault(problem => problem is not null);
+        return commands.Select(command => command.Argv[0]).Where(sql => ListMarked(sql, engine).Count > 0)
+            .Select(sql => FindPlaceProblem(sql, engine)).FirstOrDefault(problem => problem is not null);
     }
 
     /// <summary>Approvers do not see the value, so it must not become code.</summary>
-    private static string? FindPlaceProblem(string sql, bool isPostgres)
+    private static string? FindPlaceProblem(string sql, SqlEngine engine)
     {
-        if (new SqlTerms(sql, isPostgres).IsAmbiguous)
+        if (new SqlTerms(sql, engine).IsAmbiguous)
             return "In SQL with a secret value, write '' for a quote in a string, and use no comments that the server executes.";
-        var statements = SqlScript.SplitText(sql, isPostgres).Where(statement => ListMarked(statement, isPostgres).Count > 0);
-        return statements.All(statement => TakesData(statement, isPostgres) || ManagesAccount(statement, isPostgres))
+        var statements = SqlScript.SplitText(sql, engine).Where(statement => ListMarked(statement, engine).Count > 0);
+        return statements.All(statement => TakesData(statement, engine) || ManagesAccount(statement, engine))
             ? null
             : "A secret value can stand only in a query, a change to rows, a CALL, or a statement about a user or role.";
     }
 
-    private static bool TakesData(string statement, bool isPostgres) => SqlStatementAnalyzer.ListWords(statement, isPostgres)
+    private static bool TakesData(string statement, SqlEngine engine) => SqlStatementAnalyzer.ListWords(statement, engine)
         is ["select" or "with" or "insert" or "replace" or "update" or "delete" or "merge" or "call", ..];
 
-    private static bool RefersToSecret(string sql, PlannedDatabase database) => ListMarked(sql, database.IsPostgres).Count > 0
-        || FindUnmarked(sql, database.IsPostgres).Exists(found => database.Secrets?.Names.Contains(found.Name) == true);
+    private static bool RefersToSecret(string sql, PlannedDatabase database) => ListMarked(sql, database.GetEngine()).Count > 0
+        || FindUnmarked(sql, database.GetEngine()).Exists(found => database.Secrets?.Names.Contains(found.Name) == true);
 
-    private static List<string> ListMarked(string sql, bool isPostgres) =>
-        [.. SqlTokenizer.Tokenize(sql, SqlScript.GetDialect(isPostgres)).Items.Where(token => token.IsSecret).Select(token => token.Text)];
+    private static List<string> ListMarked(string sql, SqlEngine engine) =>
+        [.. SqlTokenizer.Tokenize(sql, engine.Dialect).Items.Where(token => token.IsSecret).Select(token => token.Text)];
 
-    private static List<Reference> FindUnmarked(string sql, bool isPostgres)
+    private static List<Reference> FindUnmarked(string sql, SqlEngine engine)
     {
         if (!sql.Contains(":'", StringComparison.Ordinal))
             return [];
-        var tokens = SqlTokenizer.Tokenize(sql, SqlScript.GetDialect(isPostgres));
+        var tokens = SqlTokenizer.Tokenize(sql, engine.Dialect);
         var found = new List<Reference>();
         foreach (var (index, token) in tokens.Items.Index().Skip(2))
         {

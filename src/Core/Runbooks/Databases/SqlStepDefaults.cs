@@ -1,5 +1,5 @@
-using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Inputs.Secrets;
 using Cavra.Actors.Runbooks.Model;
@@ -25,12 +25,11 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
         if (request.Inventory.Get<InventoryDatabase>().GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is not { } database)
             return step;
         if (step.SqlSecrets is { } secrets)
-            sql = SqlSecretReferences.Mark(sql, database.IsPostgres, secrets);
-        step = step with { Command = step.Command with { Argv = [SqlClientCommands.Translate(sql, database.IsPostgres) ?? sql] } };
+            sql = SqlSecretReferences.Mark(sql, database.GetEngine(), secrets);
+        step = step with { Command = step.Command with { Argv = [SqlClientCommands.Translate(sql, database.GetEngine()) ?? sql] } };
         if (inputs.Values.Any(SecretPlaceholder.IsInText))
             step = MarkSecretInputs(step);
-        if (!database.IsPostgres)
-            step = RewriteQuotes(step);
+        step = RewriteQuotes(step, database.GetEngine());
 
         return IsUndeclaredAction(step, database) ? step with { Irreversible = true } : step;
     }
@@ -47,7 +46,7 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
         StepCommand Mark(StepCommand command) => command with { Argv = [.. command.Argv.Select(sql => SqlSecretReferences.MarkInputs(sql, inputs))] };
     }
 
-    private static RunbookStep RewriteQuotes(RunbookStep step)
+    private static RunbookStep RewriteQuotes(RunbookStep step, SqlEngine engine)
     {
         var hasRewritten = false;
         step = step with
@@ -60,7 +59,7 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
 
         StepCommand Rewrite(StepCommand command)
         {
-            if (command.Argv is not [var sql] || MySqlQuotes.Rewrite(sql) is var rewritten && rewritten == sql)
+            if (command.Argv is not [var sql] || engine.Scripts.NormalizeQuotes(sql) is var rewritten && rewritten == sql)
                 return command;
 
             hasRewritten = true;
@@ -71,10 +70,11 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
     /// <summary>Finds a command such as <c>SELECT pg_terminate_backend(7)</c>, which would otherwise run as the read user.</summary>
     private bool IsUndeclaredAction(RunbookStep step, InventoryDatabase database)
     {
-        if (!request.Intent.InfersSqlEffects || step.Rollback is not null || database is not { IsPostgres: true, WriteCredential: not null })
+        if (!request.Intent.InfersSqlEffects || step.Rollback is not null || database.WriteCredential is null)
             return false;
+        var engine = database.GetEngine();
         return request.AcceptsMissingRollback
-            && SqlActionFinder.HasAction(step.Command.Argv[0])
-            && SqlScript.Parse(step.Command, isPostgres: true, out _).All(statement => SqlScript.LooksLikeQuery(statement, isPostgres: true));
+            && engine.Statements.IsAction(step.Command.Argv[0])
+            && SqlScript.Parse(step.Command, engine, out _).All(statement => SqlScript.LooksLikeQuery(statement, engine));
     }
 }

@@ -18,9 +18,10 @@ internal static class SqlStepRules
 
     public static bool CanCommitBatches(PlannedStep step) => step.Database is { CanCommitBatches: true };
 
-    /// <summary>MySQL commits schema changes at once, and has tables without transactions. Cavra saves the rows of neither.</summary>
+    /// <summary>Cavra saves only rows that a rollback restores, so a step that captures them fails as a whole.</summary>
     public static bool CanFailPartway(PlannedStep step) =>
-        step is { Database: { IsPostgres: false, CanWrite: true }, CapturesRows: false, IsDryRun: false } && !SqlScript.IsCheck(step.Command);
+        step is { Database: { CanWrite: true } database, CapturesRows: false, IsDryRun: false }
+        && database.GetEngine().Statements.CanFailPartway && !SqlScript.IsCheck(step.Command);
 
     /// <summary>Returns whether an unchanged result means that the server rolled the command back, so that it counts as not run.</summary>
     public static bool IsTransactional(PlannedStep step) => IsSql(step);

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Runbooks.Databases;
 
@@ -9,10 +10,10 @@ public sealed class SqlTerms
     private readonly List<Index> _starts = [];
     private readonly string _sql;
 
-    public SqlTerms(string sql, bool isPostgres)
+    public SqlTerms(string sql, SqlEngine engine)
     {
         _sql = sql;
-        var tokens = SqlTokenizer.Tokenize(sql, SqlScript.GetDialect(isPostgres));
+        var tokens = SqlTokenizer.Tokenize(sql, engine.Dialect);
         foreach (var (index, token) in tokens.Items.Index())
         {
             var source = token.Matches(";") ? ";" : sql[tokens.Ranges[index]];

@@ -3,6 +3,7 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Investigations;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Pages;
 
 namespace Cavra.Actors.Runbooks.Notebooks;
@@ -97,7 +98,8 @@ public static class NotebookPlaceholders
     {
         if (!IsUsableInSql(placeholder) || values.GetValueOrDefault(placeholder.Name)?.Value is not { Length: > 0 } value)
             return null;
-        var isInString = SqlTokenizer.Tokenize(sql[..placeholder.Index] + " x", SqlDialect.Postgres).Items is [.., { Kind: SqlTokenKind.String }];
+        var isInString = SqlTokenizer.Tokenize(sql[..placeholder.Index] + " x", SqlEngines.Default.Dialect).Items
+            is [.., { Kind: SqlTokenKind.String }];
         return isInString ? value.Replace("'", "''", StringComparison.Ordinal) : value;
     });
 

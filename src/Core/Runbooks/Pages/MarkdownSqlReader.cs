@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Notebooks;
 
 namespace Cavra.Actors.Runbooks.Pages;
@@ -15,7 +16,7 @@ internal static class MarkdownSqlReader
 
     /// <summary>Returns whether the SQL is read-only. Planning checks again for the database's dialect.</summary>
     public static bool IsQuery(string sql) => MarkdownPlaceholderParser.Replace(sql, _ => "1") is var filled
-        && (ReadOnlySqlParser.IsReadOnly(filled, SqlDialect.Postgres) || ReadOnlySqlParser.IsReadOnly(filled, SqlDialect.MySql));
+        && SqlEngines.All.Any(engine => ReadOnlySqlParser.IsReadOnly(filled, engine.Dialect));
 
     /// <summary>Returns the statements, and the step fields from comments such as <c>-- database: shop</c> at the top.</summary>
     public static MarkdownCommandBlock Parse(List<string> lines, int firstLine)
@@ -58,7 +59,7 @@ internal static class MarkdownSqlReader
 
             kept.Add(text);
             pending += text + "\n";
-            if (SqlTokenizer.Tokenize(pending, SqlDialect.Postgres).Items
+            if (SqlTokenizer.Tokenize(pending, SqlEngines.Default.Dialect).Items
                 is [] or [.., { Kind: SqlTokenKind.ClientCommand } or { Kind: SqlTokenKind.Symbol, Text: ";" }])
                 pending = "";
         }

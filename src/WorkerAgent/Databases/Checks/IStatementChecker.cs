@@ -11,6 +11,9 @@ internal interface IStatementChecker
 
     /// <exception cref="DbException">The server cannot tell, for example because a table is locked.</exception>
     Task<SqlProblem?> FindProblemAsync(SqlStatement statement, CheckScope scope, CancellationToken cancellationToken);
+
+    /// <summary>Checks the options of an export that the server formats itself.</summary>
+    Task<SqlProblem?> FindExportProblemAsync(SqlExport export, CancellationToken cancellationToken) => Task.FromResult<SqlProblem?>(null);
 }
 
 /// <summary>Which problems count, given that earlier statements can create names and grant rights. Each includes those before it.</summary>

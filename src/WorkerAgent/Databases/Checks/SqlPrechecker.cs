@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
@@ -107,16 +108,14 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
         PlannedStep step, StepCommand command, CheckScope scope, string subject, CancellationToken cancellationToken)
     {
         var login = SqlExplainScript.SelectLogin(step.Command, step.Database!);
-        var isPostgres = context.Database.IsPostgres;
+        var engine = context.Engine;
         // A check gets no secret values. Their names stand in, so a type that rejects one says nothing about the statement.
-        var sql = SqlSecretReferences.Replace(command.Argv[0], isPostgres, name => $" '{name}' ");
+        var sql = SqlSecretReferences.Replace(command.Argv[0], engine, name => $" '{name}' ");
         var hasSecrets = sql != command.Argv[0];
-        var statements = SqlScript.Parse(command with { Argv = command.Argv.SetItem(0, sql) }, isPostgres, out _);
-        await using var connections = new DatabaseConnectionFactory(context.Invocation.Step, login, context.Route);
+        var statements = SqlScript.Parse(command with { Argv = command.Argv.SetItem(0, sql) }, engine, out _);
+        await using var connections = context.CreateConnections(login);
         await using var session = await connections.OpenSessionAsync(_ => { }, cancellationToken);
-        IStatementChecker checker = isPostgres
-            ? new PostgresStatementChecker(session, statements, SqlOwnership.CreateRoleSelector(step.Database!, statements))
-            : new MySqlStatementChecker(session);
+        var checker = context.Driver.CreateChecker(session, step.Database!, statements);
         await checker.BeginAsync(cancellationToken);
         foreach (var statement in statements)
         {
@@ -133,24 +132,24 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
                 var reason = Report(problem, login);
                 foreach (var line in problem.Error is { } error ? session.GetErrorDetails(error, statement) : [])
                     context.Results.AddMessage(line);
-                if (problem.Error is not null && FindSpaceHint(statement.Text, isPostgres) is { } hint)
+                if (problem.Error is not null && FindSpaceHint(statement.Text, engine) is { } hint)
                     context.Results.AddMessage(hint);
                 return ($"{subject} would fail as {connections.User}: {reason}", scope);
             }
 
-            scope = new[] { scope, FindScopeAfter(statement, isPostgres) }.Min();
+            scope = new[] { scope, FindScopeAfter(statement, engine) }.Min();
         }
 
-        if (checker is PostgresStatementChecker postgres && step.Copy?.Export is { } export && scope == CheckScope.Everything
-            && await postgres.FindExportProblemAsync(SqlExport.Parse(export)!, cancellationToken) is { } invalid)
+        if (step.Copy?.Export is { } export && scope == CheckScope.Everything
+            && await checker.FindExportProblemAsync(SqlExport.Parse(export)!, cancellationToken) is { } invalid)
             return ($"the options of the export are invalid: {Report(invalid, login)}", scope);
         return (null, scope);
     }
 
     /// <summary>SQL that was copied from a web page can have spaces that the server reads as part of a name.</summary>
-    private static string? FindSpaceHint(string sql, bool isPostgres)
+    private static string? FindSpaceHint(string sql, SqlEngine engine)
     {
-        var terms = new SqlTerms(sql, isPostgres);
+        var terms = new SqlTerms(sql, engine);
         var position = terms.Sources.TakeWhile(term => !term.Contains('\u00A0') || term.AsSpan().ContainsAny("'\"`$")).Count();
         if (position == terms.Sources.Count)
             return null;
@@ -171,9 +170,9 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
     }
 
     /// <summary>Returns what the current catalog can still tell about the statements that follow this one.</summary>
-    private static CheckScope FindScopeAfter(SqlStatement statement, bool isPostgres)
+    private static CheckScope FindScopeAfter(SqlStatement statement, SqlEngine engine)
     {
-        var words = SqlStatementAnalyzer.ListWords(statement.Text, isPostgres);
+        var words = SqlStatementAnalyzer.ListWords(statement.Text, engine);
         return words switch
         {
             ["set", ..] when words.Any(word => word.Split('@', '.')[^1] is "sql_mode" or "standard_conforming_strings") => CheckScope.Nothing,
@@ -183,7 +182,7 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
             ["select", ..] when SqlStatementAnalyzer.HasAction(statement.Text) && !words.Contains("into") => CheckScope.Everything,
             ["create", "index" or "unique", ..] or ["alter", "system", ..] => CheckScope.Privileges,
             ["alter", "table", ..] when !words.Any(word => word is "rename" or "owner" or "schema") => CheckScope.Privileges,
-            _ => SqlScript.IsProvenRead(statement.Text, isPostgres) ? CheckScope.Everything : CheckScope.Syntax,
+            _ => SqlScript.IsProvenRead(statement.Text, engine) ? CheckScope.Everything : CheckScope.Syntax,
         };
     }
 }

@@ -1,39 +1,35 @@
+using System.Data;
 using System.Data.Common;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.WorkerAgent.Connectors;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Connector;
 
 /// <summary>
-/// Runs the statements of a <c>connector: sql</c> step. Rows go to standard output, and counts and errors to standard error. When the step
-/// is stopped, the running statement is canceled on the server.
+/// Translates between a <c>connector: sql</c> step and the <see cref="SqlExecutor"/>. Rows go to standard output, counts and errors to standard
+/// error, and the outcome becomes the exit code.
 /// </summary>
-internal sealed class SqlConnectorProgram
+internal sealed class SqlConnectorProgram(SqlStepRequest call, StepCancellationMonitor cancellation, SqlSession session) : ISqlCaller
 {
-    private readonly SqlStepRequest _call;
-    private readonly StepCancellationMonitor _cancellation;
-    private readonly SqlSession _session;
+    private readonly SqlExecutor _executor = new(session, call.Statements);
+    private readonly StatementSender _sender = new(CommandBehavior.Default);
+    private bool _isEnding;
 
-    private int _completedStatements;
-    private bool _hasSentStatement;
-    private bool _isReading;
-    private bool _isCommitting;
+    private bool IsCommitting => _isEnding && !call.IsDryRun;
 
-    private SqlConnectorProgram(SqlStepRequest call, StepCancellationMonitor cancellation, SqlSession session) =>
-        (_call, _cancellation, _session) = (call, cancellation, session);
+    private string EndStatement => call.IsReadOnly ? "ROLLBACK" : "COMMIT";
 
-    private string EndStatement => _call.IsReadOnly ? "ROLLBACK" : "COMMIT";
-
-    private bool HasOneAction =>
-        _call.Statements.SelectMany(s => SqlStatementAnalyzer.Classify(s.Text, _call.IsPostgres)).Count(k => k != SqlStatementKind.NoEffect) == 1;
+    public bool HasOneAction =>
+        call.Statements.SelectMany(s => SqlStatementAnalyzer.Classify(s.Text, call.Engine)).Count(k => k != SqlStatementKind.NoEffect) == 1;
 
     internal static async Task<int> RunAsync(SqlStepRequest call, StepCancellationMonitor cancellation)
     {
         try
         {
-            await using var session = SqlSession.Create(call);
+            await using var session = DatabaseDrivers.For(call.Engine).CreateSession(call);
             var exitCode = await new SqlConnectorProgram(call, cancellation, session).ExecuteStatementsAsync();
             await session.DiscardSettingsAsync(cancellation.Token);
             return exitCode;
@@ -48,37 +44,16 @@ internal sealed class SqlConnectorProgram
     {
         try
         {
-            await _session.OpenAsync(_cancellation.RemainingTime, _cancellation.Token);
-            await _session.PrintRowSecurityWarningAsync(_cancellation.Token);
-            if (_call.InTransaction)
-                await _session.BeginTransactionAsync(_cancellation.Token);
-            foreach (var statement in _call.Statements)
-            {
-                _cancellation.Token.ThrowIfCancellationRequested();
-                await _session.StartStatementAsync(statement, _cancellation.Token);
-                _hasSentStatement = true;
-                await ExecuteStatementAsync(statement);
-                _completedStatements++;
-                if (await _session.CompleteStatementAsync(_cancellation.Token) is not { } skipped)
-                    continue;
-                await Console.Error.WriteLineAsync(skipped);
-                if (HasOneAction || SqlStatementAnalyzer.AreMaintenance(_call.Statements.Select(each => each.Text)))
-                    return RemoteClientConnector.ExitFailure + (int)RemainingChanges.None;
-            }
-
-            if (_call.IsDryRun)
-                return await RollBackDryRunAsync();
-            (_isCommitting, _isReading) = (true, false);
-            // A function can have effects even in a read-only transaction, and only a rollback discards them.
-            if (_call.IsReadOnly)
-                await _session.ExecuteAsync("ROLLBACK", CancellationToken.None);
-            else if (_call.InTransaction)
-                // Do not cancel a MySQL commit: it may succeed even though the server reports it as interrupted.
-                await _session.CommitAsync(_call.IsPostgres ? _cancellation.Token : CancellationToken.None);
-            return RemoteClientConnector.ExitSuccess;
+            await session.OpenAsync(cancellation.RemainingTime, cancellation.Token);
+            await session.PrintRowSecurityWarningAsync(cancellation.Token);
+            if (call.InTransaction)
+                await session.BeginTransactionAsync(cancellation.Token);
+            if (await _executor.RunAsync(this, cancellation.Token) is { } skipped)
+                return await PrintErrorAsync(skipped, RemoteClientConnector.ExitFailure + (int)RemainingChanges.None);
+            return await EndAsync();
         }
         catch (DbException error)
-            when (_call is { IsReadOnly: true, IsDryRun: false } && !_hasSentStatement && _session.IsTransactionUnsupported(error))
+            when (call is { IsReadOnly: true, IsDryRun: false } && !_executor.HasSentStatement && session.IsTransactionUnsupported(error))
         {
             return await PrintErrorAsync(
                 "the connection pooler does not allow transactions, so the step cannot be limited to reading; connect to the database "
@@ -90,37 +65,49 @@ internal sealed class SqlConnectorProgram
         }
     }
 
-    private async Task ExecuteStatementAsync(SqlStatement statement)
+    async Task ISqlCaller.RunAsync(int index, CancellationToken cancellationToken)
     {
         var hasRows = false;
-        _isReading = false;
-        await using (var command = _session.CreateCommand(statement))
+        await using (var command = session.CreateCommand(call.Statements[index]))
         {
-            await using var reader = await command.ExecuteReaderAsync(_cancellation.Token);
-            _isReading = true;
-            do
-            {
-                if (reader.FieldCount == 0)
-                    continue;
-                hasRows = true;
-                await PrintResultSetAsync(reader);
-            }
-            while (await reader.NextResultAsync(_cancellation.Token));
-            if (reader.RecordsAffected >= 0)
-                // In a dry run the row count goes to standard output, because it is the result that the next dry run is compared with.
-                await (_call.IsDryRun ? Console.Out : Console.Error).WriteLineAsync($"{reader.RecordsAffected} rows changed");
+            var changed = await _sender.SendAsync(command, PrintAsync, cancellationToken);
+            // In a dry run the row count goes to standard output, because it is the result that the next dry run is compared with.
+            if (changed >= 0)
+                await (call.IsDryRun ? Console.Out : Console.Error).WriteLineAsync($"{changed} rows changed");
         }
 
         if (hasRows)
-            await _session.PrintWarningsAsync();
+            await session.PrintWarningsAsync();
+
+        async Task<bool> PrintAsync(DbDataReader reader)
+        {
+            hasRows = true;
+            await PrintResultSetAsync(reader);
+            return true;
+        }
+    }
+
+    Task ISqlCaller.WarnAsync(string skipped) => Console.Error.WriteLineAsync(skipped);
+
+    private async Task<int> EndAsync()
+    {
+        _isEnding = true;
+        if (call.IsDryRun)
+            return await RollBackDryRunAsync();
+        // A function can have effects even in a read-only transaction, and only a rollback discards them.
+        if (call.IsReadOnly)
+            await session.ExecuteAsync("ROLLBACK", CancellationToken.None);
+        // A server that is unreliable here may report a successful commit as interrupted.
+        else if (call.InTransaction)
+            await _executor.CommitAsync(session.ReportsCommitReliably ? cancellation.Token : CancellationToken.None);
+        return RemoteClientConnector.ExitSuccess;
     }
 
     /// <summary>Finishes a dry run by raising any errors that a <c>COMMIT</c> would raise and then rolling back.</summary>
     private async Task<int> RollBackDryRunAsync()
     {
-        _isReading = false;
-        await _session.CheckDeferredConstraintsAsync(_cancellation.Token);
-        return await _session.TryRollBackDryRunAsync() ? RemoteClientConnector.ExitSuccess
+        await session.CheckDeferredConstraintsAsync(cancellation.Token);
+        return await session.TryRollBackDryRunAsync() ? RemoteClientConnector.ExitSuccess
             : await PrintErrorAsync(
                 "a statement ended the transaction, or used a table that does not support transactions; changes that were already committed remain "
                 + "in effect", RemoteClientConnector.ExitFailure);
@@ -131,7 +118,7 @@ internal sealed class SqlConnectorProgram
     {
         try
         {
-            await SqlRowPrinter.PrintRowsAsync(_session, reader, Console.Out, _call.AsJson, _cancellation.Token);
+            await SqlRowPrinter.PrintRowsAsync(session, reader, Console.Out, call.AsJson, cancellation.Token);
         }
         catch (Exception error) when (error is not (DbException or OperationCanceledException))
         {
@@ -142,33 +129,32 @@ internal sealed class SqlConnectorProgram
     /// <summary>Prints the error and what the server has confirmed about the statements, and returns the exit code.</summary>
     private async Task<int> PrintFailureAsync(Exception error)
     {
-        if (!_hasSentStatement)
+        if (!_executor.HasSentStatement)
             return await PrintErrorAsync(error is OperationCanceledException
                 ? "no statement was started"
                 : error.Message, RemoteClientConnector.ExitNotSent);
         var wasCanceled = error is OperationCanceledException;
         var cause = wasCanceled ? error.InnerException ?? error : error;
         // A client-side error raised before anything was sent leaves the connection open.
-        var wasSent = _isReading || !_session.IsOpen;
-        if (!_session.IsServerError(cause) && wasSent)
+        var wasSent = (_sender.HasResponse && !_isEnding) || !session.IsOpen;
+        if (!session.IsServerError(cause) && wasSent)
             return await PrintErrorAsync(
-                $"{cause.Message}; no response to {(_isCommitting ? EndStatement : $"statement {_completedStatements + 1}")} was received",
+                $"{cause.Message}; no response to {(IsCommitting ? EndStatement : $"statement {_executor.CompletedStatements + 1}")} was received",
                 RemoteClientConnector.ExitNoResponse);
-        var details = _session.GetErrorDetails(cause, _call.Statements[Math.Min(_completedStatements, _call.Statements.Length - 1)]).ToList();
+        var details = session.GetErrorDetails(cause, call.Statements[Math.Min(_executor.CompletedStatements, call.Statements.Length - 1)]).ToList();
         var message = DescribeError(cause);
-        var wasInterrupted = wasCanceled || (_session.IsTimeout(cause) && _cancellation.IsTimedOut);
+        var wasInterrupted = wasCanceled || (session.IsTimeout(cause) && cancellation.IsTimedOut);
         // If the client was stopped, print the summary last, because the last line becomes the step's detail. Otherwise print the error
         // first, as the native database clients do.
-        // MySQL can report an error for a commit that has succeeded.
-        var rollback = _isCommitting && !_call.IsPostgres ? null : await _session.RollBackAsync(_session.FindServerError(cause));
+        var rollback = await _executor.RollBackAsync(cause);
         if (rollback?.Advice is { } advice)
             details.Add(advice);
         var summary = (message + DescribeRollback(rollback)).ReplaceLineEndings(" ");
         // The server can end a session after it has committed the statement.
-        var isUnchanged = rollback is { IsComplete: true } && (_session.IsOpen || (_call.InTransaction && !_isCommitting));
+        var isUnchanged = rollback is { IsComplete: true } && (session.IsOpen || (call.InTransaction && !IsCommitting));
         var changes = isUnchanged ? RemainingChanges.None : RemainingChanges.Some;
         // A read or dry run has no rollback to decide on.
-        if (_call.IsReadOnly || _call.IsDryRun)
+        if (call.IsReadOnly || call.IsDryRun)
             changes = RemainingChanges.NotReported;
         if (wasInterrupted)
             return await PrintErrorAsync([.. details, summary], RemoteClientConnector.ExitAborted + (int)changes);
@@ -178,20 +164,20 @@ internal sealed class SqlConnectorProgram
     private string DescribeError(Exception cause)
     {
         if (cause is not OperationCanceledException)
-            return _session.GetErrorMessage(cause);
-        if (_isCommitting)
+            return session.GetErrorMessage(cause);
+        if (IsCommitting)
             return "COMMIT was not sent";
-        return $"statement {_completedStatements + 1} was not started";
+        return $"statement {_executor.CompletedStatements + 1} was not started";
     }
 
-    private string DescribeRollback(SqlRollbackResult? rollback) => (_call.InTransaction, rollback?.IsComplete, _completedStatements) switch
+    private string DescribeRollback(SqlRollbackResult? rollback) => (call.InTransaction, rollback?.IsComplete, _executor.CompletedStatements) switch
     {
         (true, null, _) => "; could not confirm that the transaction was rolled back",
         (true, false, _) => "; earlier auto-committed changes remain in effect",
         (false, _, 0) => "",
         (_, true, _) => "; nothing was changed",
         (_, _, 1) => "; the previous statement remains committed",
-        _ => $"; the previous {_completedStatements} statements remain committed",
+        _ => $"; the previous {_executor.CompletedStatements} statements remain committed",
     };
 
     private static Task<int> PrintErrorAsync(string message, int exitCode) => PrintErrorAsync([message.ReplaceLineEndings(" ")], exitCode);

@@ -1,17 +1,9 @@
 using System.Data.Common;
 using System.Text.Encodings.Web;
 using System.Text.RegularExpressions;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Connector;
-
-/// <summary>The kinds of column values that are formatted differently in the output.</summary>
-internal enum ColumnKind
-{
-    Text,
-    Number,
-    Boolean,
-    Binary,
-}
 
 /// <summary>
 /// Prints SQL result rows as an aligned table or as a JSON array of objects. Values use the server's text format, so every type can be

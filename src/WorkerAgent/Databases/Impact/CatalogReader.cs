@@ -1,17 +1,16 @@
 using System.Data.Common;
-using Cavra.Actors.WorkerAgent.Databases.Connector;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Impact;
 
 /// <summary>Runs Cavra's own lookups. Each has a read-only transaction of its own, so it sees current data and keeps no lock.</summary>
-internal sealed class CatalogReader(SqlSession session, bool isPostgres)
+internal abstract class CatalogReader(SqlSession session)
 {
-    private const string PostgresBeginSql = "BEGIN READ ONLY; SET LOCAL lock_timeout = '1s'; SET LOCAL statement_timeout = '5s'";
+    internal SqlEngine Engine => session.Engine;
 
-    internal bool IsPostgres => isPostgres;
-
-    /// <summary>The <c>SET search_path</c> statement that applies to the names in the lookups, or null.</summary>
-    internal string? SearchPath { get; set; }
+    protected SqlSession Session => session;
 
     internal static long ToNumber(string text) => (long)double.Parse(text, CultureInfo.InvariantCulture);
 
@@ -30,8 +29,7 @@ internal sealed class CatalogReader(SqlSession session, bool isPostgres)
         List<string[]>? rows = null;
         try
         {
-            if (isPostgres)
-                await session.ExecuteAsync($"{PostgresBeginSql}; {SearchPath}", cancellationToken);
+            await BeginAsync(cancellationToken);
             rows = [.. (await session.QueryAsync(new(sql, values), cancellationToken)).Chunk(columnCount)];
         }
         catch (DbException error) when (session.IsOpen && session.IsServerError(error))
@@ -39,8 +37,17 @@ internal sealed class CatalogReader(SqlSession session, bool isPostgres)
             // The message can quote a value, and the caller says what is unknown.
         }
 
-        if (isPostgres)
-            await session.ExecuteAsync("ROLLBACK", cancellationToken);
+        await EndAsync(cancellationToken);
         return rows;
     }
+
+    /// <summary>Prepares the lookups for the next script.</summary>
+    internal abstract Task StartScriptAsync(CancellationToken cancellationToken);
+
+    /// <summary>Applies a statement that changes where later names are looked up. Returns false for any other statement.</summary>
+    internal abstract Task<bool> TryFollowAsync(string statement, SqlTerms terms, CancellationToken cancellationToken);
+
+    protected virtual Task BeginAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    protected virtual Task EndAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }

@@ -28,7 +28,7 @@ internal sealed record SchemaCost(TableWork Work, BlockedAccess Blocked)
 
     internal SchemaCost Add(SchemaCost other) => new(new[] { Work, other.Work }.Max(), new[] { Blocked, other.Blocked }.Max());
 
-    internal string Format(bool isPostgres)
+    internal string Format(bool locksBriefly)
     {
         if (Work == TableWork.Unknown)
             return "the cost is unknown. The change may rewrite the table, and block reads and writes.";
@@ -41,7 +41,7 @@ internal sealed record SchemaCost(TableWork Work, BlockedAccess Blocked)
         };
         return Blocked switch
         {
-            BlockedAccess.None => $"estimated to {work}, and to allow reads and writes{(isPostgres ? "" : " apart from a brief lock")}.",
+            BlockedAccess.None => $"estimated to {work}, and to allow reads and writes{(locksBriefly ? " apart from a brief lock" : "")}.",
             BlockedAccess.Writes => $"estimated to {work}, and to block writes until it commits.",
             BlockedAccess.ReadsAndWrites => $"estimated to {work}, and to block reads and writes until it commits.",
             _ => $"estimated to {work}. Whether it blocks writes is unknown.",

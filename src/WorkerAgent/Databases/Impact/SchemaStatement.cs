@@ -5,6 +5,8 @@ namespace Cavra.Actors.WorkerAgent.Databases.Impact;
 /// <summary>Part of a statement, in lowercase and as written.</summary>
 internal sealed record SqlClause(string[] Words, string[] Sources)
 {
+    internal static SqlClause FromTerms(SqlTerms terms) => new([.. terms.Words], [.. terms.Sources]);
+
     /// <summary>Returns the clause without the given words at its start.</summary>
     internal SqlClause Skip(params string[] optionalWords) => From(Words.TakeWhile(optionalWords.Contains).Count());
 
@@ -21,7 +23,7 @@ internal sealed record SqlClause(string[] Words, string[] Sources)
 /// <param name="Actions">The comma-separated parts of an <c>ALTER TABLE</c>.</param>
 internal sealed record SchemaStatement(SqlClause Text, List<string> Tables, List<SqlClause> Actions)
 {
-    private static readonly string[] Modifiers = ["if", "exists", "only", "concurrently", "table", "full", "freeze", "verbose", "analyze"];
+    internal static readonly string[] Modifiers = ["if", "exists", "only", "concurrently", "table", "full", "freeze", "verbose", "analyze"];
 
     internal string[] Words => Text.Words;
 
@@ -38,11 +40,9 @@ internal sealed record SchemaStatement(SqlClause Text, List<string> Tables, List
     internal bool ExcludesChildren(string table) => Words.Zip(Text.Sources.Skip(1)).Contains(("only", table));
 
     /// <summary>Returns null for any other statement. One that can affect tables without naming them has none.</summary>
-    internal static SchemaStatement? Parse(SqlTerms terms, bool isPostgres)
+    /// <param name="text">The terms, without any modifiers of <c>ALTER</c> that only one engine has.</param>
+    internal static SchemaStatement? Parse(SqlTerms terms, SqlClause text)
     {
-        var text = new SqlClause([.. terms.Words], [.. terms.Sources]);
-        if (!isPostgres && text.Words is ["alter", "online" or "ignore", ..])
-            text = new(["alter", .. text.Words[2..]], ["alter", .. text.Sources[2..]]);
         if (text.Words is ["alter", "table", ..] && text.From(2).Skip("if", "exists", "only") is { Words: [_, ..] } target)
             return new(text, [target.Sources[0]], SplitActions(target.From(1).Skip("*")));
 
@@ -50,9 +50,7 @@ internal sealed record SchemaStatement(SqlClause Text, List<string> Tables, List
         var tables = text.Words switch
         {
             ["create", "index" or "unique" or "fulltext" or "spatial" or "trigger", ..] when on > 0 => terms.ListNames(on + 1, "only").Take(1),
-            ["drop", "index", ..] when !isPostgres && on > 0 => terms.ListNames(on + 1).Take(1),
             ["drop" or "reindex", "table" or "index", ..] or ["optimize" or "rename", "table", ..] => terms.ListNames(2, Modifiers),
-            ["drop", "view", ..] when isPostgres => terms.ListNames(2, Modifiers),
             ["drop", "materialized", "view", ..] => terms.ListNames(3, Modifiers),
             ["truncate" or "cluster", ..] => terms.ListNames(1, Modifiers),
             ["vacuum", ..] when text.Words.Contains("full") => terms.ListNames(1, Modifiers),

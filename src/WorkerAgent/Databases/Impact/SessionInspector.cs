@@ -7,24 +7,10 @@ namespace Cavra.Actors.WorkerAgent.Databases.Impact;
 
 /// <summary>Describes the sessions that SQL ends or interrupts, and recognizes them later. It never reads their queries.</summary>
 /// <param name="catalog">A session of the write user, who must see the same facts before the approval and after it.</param>
-internal sealed class SessionInspector(CatalogReader catalog)
+internal abstract class SessionInspector(CatalogReader catalog)
 {
     private const int MaxListedMatches = 5;
     private const string Absent = "none";
-
-    // The columns are the user, the state, the age of the transaction or else of the state, and what identifies the session.
-    private const string PostgresSql = """
-        SELECT coalesce(usename::text, backend_type, 'unknown user'), coalesce(state, ''),
-            coalesce(extract(epoch FROM now() - coalesce(xact_start, state_change, backend_start)), 0)::bigint,
-            concat_ws(' ', usesysid, datid, coalesce(extract(epoch FROM backend_start)::text, application_name))
-        FROM pg_catalog.pg_stat_activity WHERE pid = $1::int
-        """;
-
-    private const string MySqlSql =
-        "SELECT user, command, time, concat(user, ' ', host) FROM information_schema.processlist WHERE id = ? AND id <> connection_id()";
-
-    private const string MySqlTransactionSql =
-        "SELECT timestampdiff(SECOND, trx_started, now()) FROM information_schema.innodb_trx WHERE trx_mysql_thread_id = ?";
 
     private static readonly string[] SignalFunctions = ["pg_terminate_backend", "pg_cancel_backend", "rds_kill", "rds_kill_query"];
 
@@ -33,12 +19,17 @@ internal sealed class SessionInspector(CatalogReader catalog)
     /// <inheritdoc cref="ChangeFindings.Sessions"/>
     internal ImmutableArray<string> Fingerprints => [.. _fingerprints.Take(ChangeFindings.MaxSessions).Select(entry => $"{entry.Key} {entry.Value}")];
 
+    protected CatalogReader Catalog => catalog;
+
+    /// <summary>Selects a session's user, its state, the age of its transaction or else of its state, and what identifies it.</summary>
+    protected abstract string FindSql { get; }
+
     internal static bool EndsSessions(SqlTerms terms) => terms.Words is ["kill", ..] || terms.Words.Any(IsSignalFunction);
 
     /// <param name="canQuery">Whether the statement's own filter may run before the approval. It could test guesses of other sessions' SQL.</param>
     internal async Task<List<string>> DescribeAsync(SqlStatement statement, bool canQuery, CancellationToken cancellationToken)
     {
-        var terms = new SqlTerms(statement.Text, catalog.IsPostgres);
+        var terms = new SqlTerms(statement.Text, catalog.Engine);
         List<string> lines = [];
         var ids = ListIds(statement, terms);
         foreach (var id in ids.OfType<string>())
@@ -63,7 +54,7 @@ internal sealed class SessionInspector(CatalogReader catalog)
     internal async Task<string?> FindReplacedAsync(
         IEnumerable<SqlStatement> statements, ImmutableArray<string> approved, CancellationToken cancellationToken)
     {
-        foreach (var id in statements.SelectMany(statement => ListIds(statement, new(statement.Text, catalog.IsPostgres))).OfType<string>())
+        foreach (var id in statements.SelectMany(statement => ListIds(statement, new(statement.Text, catalog.Engine))).OfType<string>())
         {
             var shown = approved.FirstOrDefault(entry => entry.StartsWith(id + " ", StringComparison.Ordinal));
             if (shown is not null && await FindAsync(id, cancellationToken) is { } found && shown != $"{id} {ComputeFingerprint(found)}")
@@ -73,7 +64,16 @@ internal sealed class SessionInspector(CatalogReader catalog)
         return null;
     }
 
-    private static bool IsSignalFunction(string word) => SignalFunctions.Contains(word.Split('.')[^1]);
+    protected virtual string DescribeMissing(string id) => $"there is no session {id}";
+
+    /// <summary>Returns the seconds for which the session has been in a transaction, if <see cref="FindSql"/> does not tell.</summary>
+    protected virtual Task<string?> FindTransactionAgeAsync(string id, CancellationToken cancellationToken) => Task.FromResult<string?>(null);
+
+    /// <summary>Returns the IDs that the statement's own filter selects now, or null if they are unknown.</summary>
+    protected virtual Task<List<string>?> TryListMatchesAsync(SqlStatement statement, SqlTerms terms, CancellationToken cancellationToken) =>
+        Task.FromResult<List<string>?>(null);
+
+    protected static bool IsSignalFunction(string word) => SignalFunctions.Contains(word.Split('.')[^1]);
 
     private static string ComputeFingerprint(string[]? session) =>
         session is null ? Absent : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(session[3])))[..16];
@@ -108,35 +108,17 @@ internal sealed class SessionInspector(CatalogReader catalog)
     }
 
     private async Task<string[]?> FindAsync(string id, CancellationToken cancellationToken) =>
-        (await catalog.TryQueryAsync(catalog.IsPostgres ? PostgresSql : MySqlSql, 4, [id], cancellationToken))?.FirstOrDefault();
+        (await catalog.TryQueryAsync(FindSql, 4, [id], cancellationToken))?.FirstOrDefault();
 
     private async Task<string> FormatAsync(string id, string[]? session, CancellationToken cancellationToken)
     {
         if (session is not [var user, var state, var age, _])
-            return $"Warning: there is no session {id}{(catalog.IsPostgres ? "" : " that the write user can see")}.";
+            return $"Warning: {DescribeMissing(id)}.";
         if (state.Length == 0)
             return $"Session {id}: {user}. Its age and state are unknown.";
 
-        var transaction = catalog.IsPostgres ? null : await catalog.TryQueryAsync(MySqlTransactionSql, 1, [id], cancellationToken);
-        var suffix = transaction is [[var open], ..] ? $", in a transaction for {CatalogReader.FormatAge(open)}" : "";
+        var transaction = await FindTransactionAgeAsync(id, cancellationToken);
+        var suffix = transaction is { } open ? $", in a transaction for {CatalogReader.FormatAge(open)}" : "";
         return $"Session {id}: {user}, {state} for {CatalogReader.FormatAge(age)}{suffix}.";
-    }
-
-    /// <summary>Runs <c>SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE ...</c> without its call.</summary>
-    private async Task<List<string>?> TryListMatchesAsync(SqlStatement statement, SqlTerms terms, CancellationToken cancellationToken)
-    {
-        var words = terms.Words;
-        var from = words.IndexOf("from");
-        var call = words.Index().Where(entry => IsSignalFunction(entry.Item)).Select(entry => entry.Index).ToList();
-        if (!catalog.IsPostgres || words[0] != "select" || call is not [var position] || position > from || words.Count(word => word == "select") > 1
-            || words[(position + 1)..] is not ["(", var column, ")" or ",", ..] || column.Split('.')[^1] != "pid"
-            || words[from..] is not [_, "pg_stat_activity" or "pg_catalog.pg_stat_activity", ..] || words.Any(word => word is "join" or "table"))
-            return null;
-
-        var query = $"SELECT {column} {terms.GetTextFrom(from)}";
-        if (!SqlScript.IsProvenRead(query, isPostgres: true))
-            return null;
-        var rows = await catalog.TryQueryAsync($"SELECT pid FROM ({query}\n) matches WHERE pid <> pg_backend_pid()", 1, statement.Values, cancellationToken);
-        return rows?.ConvertAll(row => row[0]);
     }
 }

@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
-using Cavra.Actors.WorkerAgent.Databases.Connector;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Impact;
@@ -13,7 +13,7 @@ namespace Cavra.Actors.WorkerAgent.Databases.Impact;
 internal sealed record SqlImpact(string Text, bool HasWarning, ImmutableArray<string> Sessions);
 
 /// <summary>Tells approvers what changes to schemas, sessions and settings will affect. Its lines contain no rows.</summary>
-internal sealed class SqlImpactReporter(DatabaseStepContext context, SqlSession writer, CatalogReader monitor)
+internal sealed class SqlImpactReporter(DatabaseStepContext context, IImpactRules rules, SqlSession writer, CatalogReader monitor)
 {
     private const string WarningPrefix = "Warning: ";
     private const int MaxSchemaStatements = 50;
@@ -25,35 +25,37 @@ internal sealed class SqlImpactReporter(DatabaseStepContext context, SqlSession 
     // A smaller table is rewritten in about a second.
     private const long MinBytesForWarning = 10_000_000;
 
-    private readonly bool _isPostgres = context.Database.IsPostgres;
-    private readonly CatalogReader _catalog = new(writer, context.Database.IsPostgres);
+    private readonly CatalogReader _catalog = rules.CreateCatalog(writer);
     private readonly List<string> _lines = [];
     private readonly List<TableImpact> _tables = [];
     private int _schemaStatements;
 
-    private SessionInspector Sessions => field ??= new(_catalog);
+    private SessionInspector Sessions => field ??= rules.CreateSessionInspector(_catalog);
 
-    private ISchemaCostEstimator Estimator =>
-        field ??= _isPostgres ? new PostgresCostEstimator(_catalog) : new MySqlCostEstimator(_catalog, monitor);
+    private ISchemaCostEstimator Estimator => field ??= rules.CreateEstimator(_catalog, monitor);
 
     internal static async Task<SqlImpact> DescribeAsync(DatabaseStepContext context, List<PlannedStep> steps, CancellationToken cancellationToken)
     {
+        if (context.Driver.Impact is not { } rules)
+            return Format([], []);
         var database = context.Database;
         var scripts = steps.Where(step => step is { Database.CanWrite: true, CapturesRows: false })
-            .Select(step => SqlScript.Parse(step.Command, database.IsPostgres, out _)).ToList();
+            .Select(step => SqlScript.Parse(step.Command, context.Engine, out _)).ToList();
         List<SqlStatement> statements = [.. scripts.SelectMany(script => script)];
-        List<string> lines = [.. OwnerWarnings.List(database, statements)];
-        if (!statements.Exists(statement => HasImpact(new(statement.Text, database.IsPostgres), database.IsPostgres)))
+        List<string> lines = [];
+        if (database is { Writer.User: var user, OwnerRole: null })
+            lines.AddRange(rules.ListOwnerWarnings(database.Name, user, statements));
+        if (!statements.Exists(statement => HasImpact(new(statement.Text, context.Engine), rules)))
             return Format(lines, []);
 
         try
         {
-            await using var writers = new DatabaseConnectionFactory(context.Invocation.Step, database.Writer!, context.Route);
-            await using var readers = new DatabaseConnectionFactory(context.Invocation.Step, database.Reader, context.Route);
+            await using var writers = context.CreateConnections(database.Writer!);
+            await using var readers = context.CreateConnections(database.Reader);
             await using var writer = await writers.OpenSessionAsync(_ => { }, cancellationToken);
             // By default, only the read user sees other users' transactions.
             await using var reader = await TryOpenAsync(readers, cancellationToken);
-            var reporter = new SqlImpactReporter(context, writer, new(reader ?? writer, database.IsPostgres));
+            var reporter = new SqlImpactReporter(context, rules, writer, rules.CreateCatalog(reader ?? writer));
             foreach (var script in scripts)
                 await reporter.AddScriptAsync(script, cancellationToken);
             return Format([.. lines, .. reporter._lines], reporter.Sessions.Fingerprints);
@@ -77,9 +79,8 @@ internal sealed class SqlImpactReporter(DatabaseStepContext context, SqlSession 
         }
     }
 
-    private static bool HasImpact(SqlTerms terms, bool isPostgres) =>
-        SessionInspector.EndsSessions(terms) || SettingInspector.ChangesSettings(terms, isPostgres)
-        || SchemaStatement.Parse(terms, isPostgres) is not null;
+    private static bool HasImpact(SqlTerms terms, IImpactRules rules) =>
+        SessionInspector.EndsSessions(terms) || rules.Settings.ChangesSettings(terms) || rules.ParseSchemaChange(terms) is not null;
 
     private static bool IsWarning(string line) => line.StartsWith(WarningPrefix, StringComparison.Ordinal);
 
@@ -98,22 +99,18 @@ internal sealed class SqlImpactReporter(DatabaseStepContext context, SqlSession 
     private async Task AddScriptAsync(ImmutableArray<SqlStatement> statements, CancellationToken cancellationToken)
     {
         var canQuery = context.Database.AutoApproveReads || context.Database.AllowPreviews;
-        _catalog.SearchPath = null;
-        if (!_isPostgres)
-            await writer.ExecuteAsync("SET SESSION lock_wait_timeout = 1", cancellationToken);
+        await _catalog.StartScriptAsync(cancellationToken);
         foreach (var statement in statements)
         {
-            var terms = new SqlTerms(statement.Text, _isPostgres);
-            if (_isPostgres && SqlRowScript.SetsSearchPath(statement.Text))
-                _catalog.SearchPath = statement.Text;
-            else if (terms.Words is ["use", _])
-                await _catalog.TryQueryAsync(statement.Text, 1, [], cancellationToken);
-            else if (SchemaStatement.Parse(terms, _isPostgres) is { } change)
+            var terms = new SqlTerms(statement.Text, context.Engine);
+            if (await _catalog.TryFollowAsync(statement.Text, terms, cancellationToken))
+                continue;
+            if (rules.ParseSchemaChange(terms) is { } change)
                 await AddSchemaChangeAsync(change, cancellationToken);
             else if (SessionInspector.EndsSessions(terms))
                 AddLines(await Sessions.DescribeAsync(statement, canQuery, cancellationToken));
             else
-                AddLines(await new SettingInspector(_catalog).DescribeAsync(terms, cancellationToken));
+                AddLines(await rules.Settings.DescribeAsync(_catalog, terms, cancellationToken));
         }
 
         await AddTablesAsync(cancellationToken);
@@ -136,10 +133,7 @@ internal sealed class SqlImpactReporter(DatabaseStepContext context, SqlSession 
     {
         foreach (var changes in _tables.GroupBy(table => table.Name, StringComparer.Ordinal))
         {
-            // PostgreSQL keeps each lock until the step commits. MySQL commits after each statement.
-            var costs = changes.Select(table => table.Cost).Distinct().ToList();
-            if (_isPostgres)
-                costs = [costs.Aggregate((sum, next) => sum.Add(next))];
+            var costs = rules.CombineCosts([.. changes.Select(table => table.Cost).Distinct()]);
             var total = changes.MaxBy(table => table.Bytes)!;
             var blockers = await ListBlockersAsync(changes, cancellationToken);
             var size = total switch
@@ -150,7 +144,7 @@ internal sealed class SqlImpactReporter(DatabaseStepContext context, SqlSession 
             };
             var isLarge = total.Bytes is < 0 or >= MinBytesForWarning;
             var lines = costs.ConvertAll(cost =>
-                $"{(isLarge && (cost.IsDisruptive || cost.Work == TableWork.Unknown) ? WarningPrefix : "")}{total.Name} ({size}): {cost.Format(_isPostgres)}");
+                $"{(isLarge && (cost.IsDisruptive || cost.Work == TableWork.Unknown) ? WarningPrefix : "")}{total.Name} ({size}): {cost.Format(rules.LocksBriefly)}");
             if (changes.Any(table => table.IsEmptiedByCascade))
                 lines.Add($"{WarningPrefix}CASCADE also deletes every row of {total.Name}.");
             lines.AddRange(blockers?.Take(MaxListedBlockers).Select(line => $"{WarningPrefix}{total.Name} is in use. {line}")

@@ -13,9 +13,6 @@ internal readonly record struct ExecutionClock(long Start, long End, long ZoneOf
     /// <summary>The usual units of <c>date_trunc</c> and <c>date_bin</c>, up to a week. Tick 0 is on a Monday.</summary>
     private static readonly long[] UnitSeconds = [1, 60, 300, 600, 900, 1800, 3600, 86_400, 604_800];
 
-    /// <summary>Returns the SQL that converts a timestamp to ticks.</summary>
-    internal static string FormatTicksSql(string time) => $"((extract(epoch FROM {time}) * {Second})::bigint + {DateTime.UnixEpoch.Ticks})::text";
-
     /// <summary>Returns whether this much time has passed, allowing for columns that round to seconds.</summary>
     internal bool IsElapsedTime(long shift, ExecutionClock earlier) => shift >= Start - earlier.End - Second && shift <= End - earlier.Start + Second;
 

@@ -33,7 +33,7 @@ internal sealed record RowChange(string?[]? Old, string?[]? New)
 
     /// <summary>Returns a text that is equal for two rows exactly if these columns are.</summary>
     internal static string Format(string?[]? row, IEnumerable<int> columns) =>
-        row is null ? "-" : RowConnection.FormatArray(columns.Select(column => row[column]));
+        row is null ? "-" : RowText.FormatArray(columns.Select(column => row[column]));
 
     /// <summary>Does the same for two sets of rows in any order.</summary>
     internal static string FormatAll(IEnumerable<string?[]?> rows, int[] columns) =>

@@ -28,7 +28,7 @@ internal sealed class RowChangeException(string message, Exception? cause = null
         new("the server counts other changed rows than those that Cavra can find") { MayBeRace = true };
 
     internal static RowChangeException ForTooManyRows() =>
-        new($"the change affects more than {RowCapture.MaxRows:N0} rows. Split it into smaller changes") { IsTooLarge = true };
+        new($"the change affects more than {RowLimits.MaxRows:N0} rows. Split it into smaller changes") { IsTooLarge = true };
 
     internal static RowChangeException ForMaxRows(long rows, int limit) =>
         new($"the SQL changes {RowChangeReporter.FormatCount(rows)}, but max_rows is {limit}") { ExceedsMaxRows = true };

@@ -1,7 +1,7 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
 using Cavra.Actors.WorkerAgent.Execution;
-using Npgsql;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 
@@ -21,10 +21,8 @@ internal static class RowFailures
         }
 
         var failure = SqlErrorReporter.Report(error, results);
-        if (error is PostgresException { Detail: { } detail })
-            results.AddMessage($"DETAIL:  {detail}");
-        if (error is PostgresException { Hint: { } hint })
-            results.AddMessage($"HINT:  {hint}");
+        foreach (var line in DatabaseDrivers.DescribeError(error)?.Details ?? [])
+            results.AddMessage(line);
         return failure;
     }
 

@@ -3,7 +3,6 @@ using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
-using Cavra.Actors.WorkerAgent.Databases.MySqlRows;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Undo;
 
@@ -28,19 +27,13 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
     {
         // A preview runs the statements twice, and then their undo. A change that may run unsaved keeps most of its time for that.
         var timeout = context.Invocation.Step.Timeout / (UnsavedRowRunner.MayRunUnsaved(context.Invocation.Step) ? 10 : 3);
-        await using IRowSession session = context.Database.IsPostgres
-            ? new RowChangeSession(context.Connections.OpenPostgresAsync, time, cancellationToken)
-            {
-                StatementTimeout = timeout,
-                IsHurried = IsOptionalPreview(context.Invocation.Step),
-                MaxResultRows = NeedsStatementResults(context) ? context.Database.MaxResultRows : null,
-            }
-            : new MySqlRowSession(context.Connections.OpenMySqlAsync, time, cancellationToken)
-            {
-                TransactionTimeout = timeout,
-                MaxResultRows = NeedsStatementResults(context) ? context.Database.MaxResultRows : null,
-                RefusesUnseenCascades = RequiresWholeUndo(context.Invocation.Step),
-            };
+        var options = new RowSessionOptions(timeout)
+        {
+            IsHurried = IsOptionalPreview(context.Invocation.Step),
+            MaxResultRows = NeedsStatementResults(context) ? context.Database.MaxResultRows : null,
+            RefusesUnseenCascades = RequiresWholeUndo(context.Invocation.Step),
+        };
+        await using var session = context.Connections.CreateRowSession(options, time, cancellationToken);
         var runner = new RowStepRunner(context, session, cancellationToken);
         var restorer = new RowRestorer(context, session);
         try
@@ -70,8 +63,8 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
     {
         var step = context.Invocation.Step;
         List<string> lines = [];
-        if (SqlErrorReporter.IsMissingPrivilege(error) && context.Database.IsPostgres)
-            lines.Add($"HINT:  For a preview or undo, {context.Connections.User} must also read the tables that triggers change.");
+        if (SqlErrorReporter.IsMissingPrivilege(error) && context.Driver.AdviseOnRowPrivileges(context.Connections.User) is { } advice)
+            lines.Add($"HINT:  {advice}");
         if (error is RowChangeException { HasUnseenCascade: true })
             lines.Add($"HINT:  {UnseenCascadeFormatter.FormatAdvice(context.Database.Name)}");
         if (error is RowChangeException && step.Planned!.Undo is null && UnsavedRowRunner.FindChange(step).CapturesRows)
@@ -101,7 +94,7 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
         var readsOutput = !planned.Outputs.IsDefaultOrEmpty || step.Expect.StdoutMatches is not null;
         if (readsOutput && !planned.CapturesRows)
             return true;
-        return SqlStatementAnalyzer.ListWords(step.Command.Argv[0], context.Database.IsPostgres).Contains("returning");
+        return SqlStatementAnalyzer.ListWords(step.Command.Argv[0], context.Engine).Contains("returning");
     }
 
     private async Task<StepExecutionResult> PreviewAsync()

@@ -5,7 +5,7 @@ namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 /// <param name="HasGenerator">Whether it is an identity, or its default calls a function.</param>
 internal sealed record RowColumn(string Name, string Type, bool IsTime, bool IsComputed, bool HasGenerator)
 {
-    internal string QuotedName => RowConnection.QuoteName(Name);
+    internal string QuotedName => RowText.QuoteName(Name);
 }
 
 /// <param name="Parent">The referenced table or partition.</param>
@@ -30,6 +30,21 @@ internal sealed record RowTable(string Name, string Root, RowColumn[] Columns, s
     {
         var dot = Enumerable.Range(0, name.Length).First(index => name[index] == '.' && name.AsSpan(0, index).Count('"') % 2 == 0);
         return name[(dot + 1)..] is ['"', .. var quoted, '"'] ? quoted.Replace("\"\"", "\"", StringComparison.Ordinal) : name[(dot + 1)..];
+    }
+
+    internal static void CheckDefinition(RowTable table, RowTable saved)
+    {
+        if (!table.Columns.Select(column => column.Name).SequenceEqual(saved.Columns.Select(column => column.Name))
+            || !table.Key.SequenceEqual(saved.Key))
+            throw new RowChangeException($"the columns or the key of {table.Name} have changed, so its rows cannot be restored automatically");
+        if (table.Root != saved.Root)
+            throw new RowChangeException($"{table.Name} was attached or detached as a partition, so its rows cannot be restored automatically");
+        foreach (var (column, old) in table.Columns.Zip(saved.Columns))
+        {
+            if (column.Type != old.Type)
+                throw new RowChangeException(
+                    $"the type of {table.Name}.{column.Name} has changed from {old.Type} to {column.Type}, so its rows cannot be restored automatically");
+        }
     }
 
     internal string FormatKey(string?[] row) => RowChange.Format(row, FindPositions(Key));

@@ -10,7 +10,7 @@ internal sealed record SavedRows(IReadOnlyList<TableChange> Changes, UndoExempti
     /// <summary>The transaction's ID until its commit is confirmed, and then null.</summary>
     public string? PendingTransaction { get; init; }
 
-    /// <summary>For each table, a hash of what <see cref="SavedRowMatcher"/> finds when the change is not in effect.</summary>
+    /// <summary>For each table, a hash of what the undo finds when the change is not in effect.</summary>
     public Dictionary<string, string> OriginalHashes { get; init; } = [];
 
     string ISavedChange.Path => "rows";

@@ -11,8 +11,8 @@ internal sealed record StatementResult(long? ChangedRows = null, SqlResultTable?
     internal string Summarize() => this switch
     {
         { ChangedRows: { } count } => $"{RowChangeReporter.FormatCount(count)} changed",
-        { Table.Truncated: true } => $"{RowChangeReporter.FormatCount(Table.Rows.Length)} (cut off at the limit)",
-        { Table: not null } => RowChangeReporter.FormatCount(Table.Rows.Length),
+        { Table: { Truncated: true } cut } => $"{RowChangeReporter.FormatCount(cut.Rows.Length)} (cut off at the limit)",
+        { Table: { } table } => RowChangeReporter.FormatCount(table.Rows.Length),
         _ => "done",
     };
 }

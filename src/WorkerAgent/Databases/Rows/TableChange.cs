@@ -43,7 +43,7 @@ internal sealed record TableChange(RowTable Table, IReadOnlyList<RowChange> Rows
             var columns = Table.Positions.Where(column => row.HasChanged(column) || IsIdentifying(column)).ToList();
             return $"{string.Join(',', columns)} {RowChange.Format(row.Old, columns)} {RowChange.Format(row.New, columns)}";
         });
-        var heading = Table.Name + RowConnection.FormatArray(Table.Columns.Select(column => column.Name));
+        var heading = Table.Name + RowText.FormatArray(Table.Columns.Select(column => column.Name));
         return string.Join('\n', lines.Order(StringComparer.Ordinal).Prepend(heading));
     }
 }

@@ -4,10 +4,8 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Databases.Checks;
-using Cavra.Actors.WorkerAgent.Databases.Connector;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
 using Cavra.Actors.WorkerAgent.Execution;
-using MySqlConnector;
-using Npgsql;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
 
@@ -17,15 +15,10 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
     /// <summary>Takes the place of a preview's digest, followed by the rows that the statements reported.</summary>
     private const string EffectPrefix = "unsaved-";
 
-    private const string CountSql = """
-        SELECT pg_catalog.concat_ws(' ', n_tup_del, n_tup_upd, n_tup_ins, relname) FROM pg_catalog.pg_stat_xact_user_tables
-        WHERE n_tup_del + n_tup_upd + n_tup_ins > 0 ORDER BY relname LIMIT 200
-        """;
+    internal static readonly UnsavedChange SlowChange = new("the change takes too long to preview", DestroysData: false);
+    internal static readonly UnsavedChange LockedRows = new("another transaction has locked the rows", DestroysData: false);
 
     private static readonly string[] Verbs = ["delete", "update", "insert"];
-    private static readonly UnsavedChange SlowChange = new("the change takes too long to preview", DestroysData: false);
-    private static readonly UnsavedChange LockedRows = new("another transaction has locked the rows", DestroysData: false);
-    private static readonly UnsavedChange BusyRows = new("other transactions keep changing the rows", DestroysData: false);
 
     private readonly StepExecution _step = context.Invocation.Step;
 
@@ -60,7 +53,7 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
         if (error is OrchestratorClientException && MayRunUnsaved(step))
             return new("the server could not store the rows", DestroysData: false);
         // Plain SQL waits longer for a lock.
-        if (error is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } && MayRunUnsaved(step))
+        if (SqlErrorReporter.GetKind(error) == SqlErrorKind.LockTimeout && MayRunUnsaved(step))
             return LockedRows;
         return Describe(error);
     }
@@ -69,13 +62,7 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
     internal static UnsavedChange? Describe(Exception error) => error switch
     {
         RowChangeException { ExceedsMaxRows: false } refusal => new(refusal.Message.Split(". ")[0] + refusal.Place, refusal.IsTooLarge),
-        MySqlException when SqlErrorReporter.IsMissingPrivilege(error) =>
-            new("the write user lacks a privilege to read the rows or to undo the change", DestroysData: false),
-        _ when SqlErrorReporter.IsMissingPrivilege(error) => new("the write user cannot read all changed rows", DestroysData: false),
-        PostgresException { SqlState: PostgresErrorCodes.QueryCanceled } => SlowChange,
-        PostgresException { SqlState: PostgresErrorCodes.SerializationFailure } => BusyRows,
-        MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout } => LockedRows,
-        _ => null,
+        _ => DatabaseDrivers.DescribeError(error)?.Obstacle,
     };
 
     /// <summary>Returns the approved result of a repeated preview without an undo, or null. The step compares the count itself.</summary>
@@ -93,16 +80,11 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
             : null;
     }
 
-    /// <summary>Returns PostgreSQL's count of changed rows. It can include earlier transactions of a pooled connection.</summary>
-    internal static async Task<long> ReadTotalAsync(SqlSession session, CancellationToken cancellationToken) =>
-        (await session.QueryAsync(new(CountSql, []), cancellationToken)).Sum(line => ParseCount(line).Counts.Sum());
-
     /// <summary>Completes a preview, or holds back a change whose approvers expected an undo.</summary>
     internal async Task<StepExecutionResult> ReportAsync(CancellationToken cancellationToken)
     {
-        // On MySQL, a rollback may not remove the effects of a trial.
-        var isCountable = context.Database.IsPostgres && obstacle != SlowChange;
-        if (_step.Planned!.IsDryRun && !context.Database.IsPostgres && await FindFailureAsync(cancellationToken) is { } failure)
+        var isCountable = context.Driver.CanCountRows && obstacle != SlowChange;
+        if (_step.Planned!.IsDryRun && !context.Driver.CanCountRows && await FindFailureAsync(cancellationToken) is { } failure)
             return failure;
         var (direct, tables) = isCountable ? await TryCountAsync(cancellationToken) : (null, []);
         if (context.Database.MaxRows is { } limit && direct > limit)
@@ -147,12 +129,6 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
         .Where(action => action.Second > 0)
         .Select(action => $"{action.First} {table.Name}: {RowChangeReporter.FormatCount(action.Second)}\n");
 
-    private static TableCount ParseCount(string line)
-    {
-        var fields = line.Split(' ', 4);
-        return new(fields[3], [.. fields[..3].Select(count => long.Parse(count, CultureInfo.InvariantCulture))]);
-    }
-
     /// <summary>Prints the cause too, because the requester may not see a preview's result yet.</summary>
     private async Task<StepExecutionResult?> FindFailureAsync(CancellationToken cancellationToken)
     {
@@ -163,7 +139,7 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
         return failure;
     }
 
-    private bool MayOverwrite(SqlStatement statement) => (context.Database.IsPostgres || MySqlRowScript.StartsLikeChange(statement.Text))
+    private bool MayOverwrite(SqlStatement statement) => context.Engine.Rows.MayBeChange(statement.Text)
         && !statement.Text.TrimStart().StartsWith("INSERT", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Gives up before the step's time limit, because a change that is too slow to count can still be approved.</summary>
@@ -190,11 +166,8 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
         foreach (var (index, statement) in context.Statements.Index())
             await SqlErrorReporter.TrackAsync(index, runner.RunAsync(statement, cancellationToken));
         await session.CheckDeferredConstraintsAsync(cancellationToken);
-        var lines = await session.QueryAsync(new(CountSql, []), cancellationToken);
+        var tables = await context.Driver.CountChangedRowsAsync(session, cancellationToken);
         await session.ExecuteAsync("ROLLBACK", cancellationToken);
-        return (runner.ChangedRows, [.. lines.Select(ParseCount)]);
+        return (runner.ChangedRows, tables);
     }
-
-    /// <param name="Counts">The deleted, updated and inserted rows.</param>
-    private sealed record TableCount(string Name, long[] Counts);
 }

@@ -1,4 +1,6 @@
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines.MySql;
+using Cavra.Actors.WorkerAgent.Databases.Engines.MySql;
 using Cavra.Actors.WorkerAgent.Databases.Impact;
 using Cavra.Actors.WorkerAgent.Tests.Databases.MySqlRows;
 using MySqlConnector;
@@ -136,11 +138,11 @@ public sealed class MySqlCostTests(MySqlServers servers) : IClassFixture<MySqlSe
     {
         await using var session = await database.OpenWriterAsync(CancellationToken.None);
         await using var privileged = await (database with { Writer = monitor }).OpenWriterAsync(CancellationToken.None);
-        var estimator = new MySqlCostEstimator(new(session, isPostgres: false), new(privileged, isPostgres: false));
+        var estimator = new MySqlCostEstimator(new MySqlCatalogReader(session), new MySqlCatalogReader(privileged));
         List<TableImpact> tables = [];
         foreach (var sql in script)
         {
-            var statement = SchemaStatement.Parse(new SqlTerms(sql, isPostgres: false), isPostgres: false).ShouldNotBeNull(sql);
+            var statement = new MySqlImpactRules().ParseSchemaChange(new SqlTerms(sql, MySqlEngine.Instance)).ShouldNotBeNull(sql);
             tables.AddRange(await estimator.EstimateAsync(statement, CancellationToken.None));
         }
 

@@ -1,7 +1,9 @@
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines.Postgres;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Testing.Postgres;
-using Cavra.Actors.WorkerAgent.Databases.Connector;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
+using Cavra.Actors.WorkerAgent.Databases.Engines.Postgres;
 using Cavra.Actors.WorkerAgent.Databases.Impact;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Databases.Impact;
@@ -95,7 +97,7 @@ public sealed class PostgresCostTests
         async Task<List<string>> ListBlockersAsync(string sql)
         {
             await using var session = await OpenAsync(server);
-            var catalog = new CatalogReader(session, isPostgres: true);
+            var catalog = new PostgresCatalogReader(session);
             var table = await EstimateAsync(server, sql);
             table.Bytes.ShouldBePositive();
             return (await new PostgresCostEstimator(catalog).ListBlockersAsync(catalog, table, CancellationToken.None)).ShouldNotBeNull();
@@ -137,8 +139,8 @@ public sealed class PostgresCostTests
     private static async Task<TableImpact> EstimateAsync(TargetPostgresServer server, string sql)
     {
         await using var session = await OpenAsync(server);
-        var statement = SchemaStatement.Parse(new SqlTerms(sql, isPostgres: true), isPostgres: true).ShouldNotBeNull(sql);
-        return (await new PostgresCostEstimator(new(session, isPostgres: true)).EstimateAsync(statement, CancellationToken.None))[0];
+        var statement = new PostgresImpactRules().ParseSchemaChange(new SqlTerms(sql, PostgresEngine.Instance)).ShouldNotBeNull(sql);
+        return (await new PostgresCostEstimator(new PostgresCatalogReader(session)).EstimateAsync(statement, CancellationToken.None))[0];
     }
 
     private static async Task<SchemaCost> ObserveAsync(TargetPostgresServer server, string sql)

@@ -1,6 +1,8 @@
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines.Postgres;
 using Cavra.Actors.Testing.Postgres;
-using Cavra.Actors.WorkerAgent.Databases.Connector;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
+using Cavra.Actors.WorkerAgent.Databases.Engines.Postgres;
 using Cavra.Actors.WorkerAgent.Databases.Impact;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Databases.Impact;
@@ -94,11 +96,11 @@ internal static class PostgresDependentComparison
     /// <summary>Returns the estimates for the last statement.</summary>
     private static async Task<List<TableImpact>> EstimateAsync(SqlSession session, params string[] script)
     {
-        var estimator = new PostgresCostEstimator(new(session, isPostgres: true));
+        var estimator = new PostgresCostEstimator(new PostgresCatalogReader(session));
         List<TableImpact> tables = [];
         foreach (var sql in script)
         {
-            var statement = SchemaStatement.Parse(new SqlTerms(sql, isPostgres: true), isPostgres: true).ShouldNotBeNull(sql);
+            var statement = new PostgresImpactRules().ParseSchemaChange(new SqlTerms(sql, PostgresEngine.Instance)).ShouldNotBeNull(sql);
             tables = await estimator.EstimateAsync(statement, CancellationToken.None);
         }
 

@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines.MySql;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
-using Cavra.Actors.WorkerAgent.Databases.Connector;
-using Cavra.Actors.WorkerAgent.Databases.MySqlRows;
+using Cavra.Actors.WorkerAgent.Databases.Engines.MySql;
+using Cavra.Actors.WorkerAgent.Databases.Engines.MySql.Rows;
 using Cavra.Actors.WorkerAgent.Tests.Execution;
 using MySqlConnector;
 
@@ -11,7 +12,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Databases.MySqlRows;
 /// <summary>A database in which Cavra may only read and write rows. Its owner is the oracle.</summary>
 internal sealed record MySqlDatabase(MariaDbServer Server, string Name)
 {
-    public static List<SqlStatement> Parse(string sql) => [.. SqlScript.Parse(new() { Argv = [sql] }, isPostgres: false, out _)];
+    public static List<SqlStatement> Parse(string sql) => [.. SqlScript.Parse(new() { Argv = [sql] }, MySqlEngine.Instance, out _)];
 
     /// <summary>The user that Cavra logs in as.</summary>
     public string Writer { get; init; } = "writer";

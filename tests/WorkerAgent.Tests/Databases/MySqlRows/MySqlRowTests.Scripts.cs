@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines.MySql;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Databases.MySqlRows;
 

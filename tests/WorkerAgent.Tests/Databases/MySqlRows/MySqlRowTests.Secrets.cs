@@ -1,4 +1,5 @@
 using Cavra.Actors.WorkerAgent.Databases;
+using Cavra.Actors.WorkerAgent.Databases.Engines.MySql;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Databases.MySqlRows;
 
@@ -20,10 +21,10 @@ public sealed partial class MySqlRowTests
         var database = await servers.CreateDatabaseAsync(engine, "") with { Writer = "app" };
         await using var session = await database.OpenWriterAsync(cancellation);
         await session.ExecuteAsync($"SET {setting}", cancellation);
-        var statement = Secrets.Bind(new($"CREATE USER {database.Name} IDENTIFIED BY {Reference}", []), isPostgres: false);
+        var statement = MySqlSecrets.Bind(new($"CREATE USER {database.Name} IDENTIFIED BY {Reference}", []), Secrets);
 
         var error = await Record.ExceptionAsync(
-            async () => await session.QueryAsync(await Secrets.QuoteAsync(statement, session, cancellation), cancellation));
+            async () => await session.QueryAsync(await MySqlSecrets.QuoteAsync(statement, Secrets, session, cancellation), cancellation));
 
         if (!bool.Parse(isSent))
         {
@@ -46,7 +47,7 @@ public sealed partial class MySqlRowTests
         var sql = $"UPDATE customers SET name = SHA2({Reference}, 256) WHERE id = 1; INSERT INTO customers VALUES (3, 3, {Reference})";
         await using var session = database.CreateSession();
 
-        var saved = await session.RehearseAsync(MySqlDatabase.Parse(sql).ConvertAll(statement => Secrets.Bind(statement, isPostgres: false)));
+        var saved = await session.RehearseAsync(MySqlDatabase.Parse(sql).ConvertAll(statement => MySqlSecrets.Bind(statement, Secrets)));
 
         var hash = Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData(Encoding.UTF8.GetBytes(Password)));
         saved.Changes.Select(change => change.Rows.Single().New![2]).ShouldBe([hash, Password]);
@@ -56,7 +57,7 @@ public sealed partial class MySqlRowTests
     public async Task Secret_ThatAColumnCannotHold_IsMaskedInTheServersMessage()
     {
         var database = await servers.CreateDatabaseAsync("mariadb", "CREATE TABLE logins (id int PRIMARY KEY, name text) CHARACTER SET latin1");
-        var statement = Secrets.Bind(new($"INSERT INTO logins VALUES (1, {Reference})", []), isPostgres: false);
+        var statement = MySqlSecrets.Bind(new($"INSERT INTO logins VALUES (1, {Reference})", []), Secrets);
         await using var session = database.CreateSession();
 
         var error = await Should.ThrowAsync<MySqlConnector.MySqlException>(session.RehearseAsync([statement]));

@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines.MySql;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using MySqlConnector;
 
@@ -161,7 +162,7 @@ public sealed partial class MySqlRowTests(MySqlServers servers, ITestOutputHelpe
     {
         var database = await servers.CreateDatabaseAsync(engine, Shop);
         const string Sql = "UPDATE orders SET status = $1 WHERE code = $2; INSERT INTO orders (status, code) VALUES ($3, $4)";
-        var statements = SqlScript.Parse(new() { Argv = [Sql, "a'?", "2", "b", "c"] }, isPostgres: false, out _);
+        var statements = SqlScript.Parse(new() { Argv = [Sql, "a'?", "2", "b", "c"] }, MySqlEngine.Instance, out _);
         await using var session = database.CreateSession();
 
         var saved = await session.RehearseAsync(statements);

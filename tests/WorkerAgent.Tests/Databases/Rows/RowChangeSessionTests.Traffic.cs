@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Engines.Postgres.Rows;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Databases.Rows;

@@ -1,4 +1,5 @@
 using Cavra.Actors.Testing.Postgres;
+using Cavra.Actors.WorkerAgent.Databases.Engines.Postgres.Rows;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Npgsql;
 

@@ -1,6 +1,7 @@
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
+using Cavra.Actors.WorkerAgent.Databases.Engines.Postgres.Rows;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Npgsql;
 

@@ -134,9 +134,9 @@ public sealed class ReadGrantPlanner(CompileRequest request)
 
     private static bool IsGrantableQuery(PlannedStep step, PlannedDatabase database)
     {
-        var statements = SqlScript.Parse(step.Command, database.IsPostgres, out _);
-        var isProven = !statements.IsEmpty && statements.All(statement => SqlScript.IsProvenRead(statement.Text, database.IsPostgres));
-        return !database.CanWrite && (isProven || SqlExplainScript.ExplainsChanges(step.Command, database.IsPostgres));
+        var statements = SqlScript.Parse(step.Command, database.GetEngine(), out _);
+        var isProven = !statements.IsEmpty && statements.All(statement => SqlScript.IsProvenRead(statement.Text, database.GetEngine()));
+        return !database.CanWrite && (isProven || SqlExplainScript.ExplainsChanges(step.Command, database.GetEngine()));
     }
 
     private GrantTarget CreateDatabaseTarget(PlannedStep step, PlannedDatabase database)

@@ -1,6 +1,7 @@
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
@@ -37,11 +38,11 @@ public sealed class DatabaseConnector : StepConnector
     public override string? ValidateInputValues(StepCommand template, IReadOnlyDictionary<string, string> inputs) => null;
 
     /// <inheritdoc/>
-    public override StepCommand ToPolicyCommand(StepCommand command) => ToClientCommand(command, isPostgres: true, canWrite: false);
+    public override StepCommand ToPolicyCommand(StepCommand command) => ToClientCommand(command, SqlEngines.Default, canWrite: false);
 
     /// <inheritdoc/>
     public override StepCommand ToPolicyCommand(PlannedStep step, StepCommand command) =>
-        ToClientCommand(command, step.Database?.IsPostgres ?? true, step.Database?.CanWrite ?? false);
+        ToClientCommand(command, step.Database?.GetEngine() ?? SqlEngines.Default, step.Database?.CanWrite ?? false);
 
     /// <inheritdoc/>
     internal override StepCommand ToDisplayCommand(StepCommand command)
@@ -85,33 +86,37 @@ public sealed class DatabaseConnector : StepConnector
     {
         if (command is not { Argv: [var sql], Shell: false })
             return "A database step and its rollback take `sql` instead of `command`.";
-        if (sql.Trim() == PlannedDatabase.CheckCommand || FindProblem(isPostgres: false) is not { } mySql
-            || FindProblem(isPostgres: true) is not { } postgres)
+        if (sql.Trim() == PlannedDatabase.CheckCommand)
             return null;
-
-        // If only one dialect finds a backslash outside the strings, the SQL is written in the other.
-        if (mySql == postgres || postgres == SqlClientCommands.UnknownMessage)
-            return mySql;
-
-        return mySql == SqlClientCommands.UnknownMessage ? postgres : $"On MySQL or MariaDB: {mySql} On PostgreSQL: {postgres}";
-
-        string? FindProblem(bool isPostgres)
+        List<(string Title, string Problem)> problems = [];
+        foreach (var engine in SqlEngines.All)
         {
-            SqlScript.Parse(SqlParameterBinder.Bind(SqlClientCommands.Translate(sql, isPostgres) ?? sql, _ => [""]), isPostgres, out var problem);
-            return problem;
+            SqlScript.Parse(SqlParameterBinder.Bind(SqlClientCommands.Translate(sql, engine) ?? sql, _ => [""]), engine, out var problem);
+            if (problem is null)
+                return null;
+            // A dialect that finds a backslash outside the strings may not be the one in which the SQL is written.
+            if (problem != SqlClientCommands.UnknownMessage)
+                problems.Add((engine.Title, problem));
         }
+
+        return problems.Select(found => found.Problem).Distinct(StringComparer.Ordinal).ToList() switch
+        {
+            [] => SqlClientCommands.UnknownMessage,
+            [var only] => only,
+            _ => string.Join(' ', problems.Select(found => $"On {found.Title}: {found.Problem}")),
+        };
     }
 
-    private static StepCommand ToClientCommand(StepCommand command, bool isPostgres, bool canWrite)
+    private static StepCommand ToClientCommand(StepCommand command, SqlEngine engine, bool canWrite)
     {
         if (SqlScript.IsCheck(command))
             return new() { Argv = ["pg_isready"] };
-        var statements = SqlScript.Parse(command, isPostgres, out _);
-        var texts = statements.Select(statement => canWrite ? statement.Text : SqlReadSettings.ToQuery(statement.Text, isPostgres));
+        var statements = SqlScript.Parse(command, engine, out _);
+        var texts = statements.Select(statement => canWrite ? statement.Text : SqlReadSettings.ToQuery(statement.Text, engine));
         // The line break ends a trailing comment.
         var sql = statements.IsEmpty ? command.Argv[0] : string.Join("\n;", texts);
-        if (!canWrite && SqlExplainScript.ExplainsChanges(command, isPostgres))
+        if (!canWrite && SqlExplainScript.ExplainsChanges(command, engine))
             sql = SqlExplainScript.ToQuery(sql);
-        return new() { Argv = isPostgres ? ["psql", "-c", sql] : ["mysql", "-e", sql] };
+        return new() { Argv = [engine.Client.Program, engine.Client.Option, sql] };
     }
 }

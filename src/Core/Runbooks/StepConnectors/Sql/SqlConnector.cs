@@ -42,7 +42,7 @@ public sealed class SqlConnector : RemoteClientConnector
     {
         if (SqlStepRequest.Parse(command.Argv, out _) is not { } call)
             return command;
-        var (program, option) = call.IsPostgres ? ("psql", "-c") : ("mysql", "-e");
+        var (program, option) = call.Engine.Client;
         return new StepCommand { Argv = [program, .. call.Statements.SelectMany(s => new[] { option, s.Text })] };
     }
 
@@ -66,7 +66,7 @@ public sealed class SqlConnector : RemoteClientConnector
         else if (call.Statements.FirstOrDefault(s => InputTemplateParser.HasTemplate(s.Text)) is { } templated)
             yield return (
                 "command",
-                $"An input inside a statement would be interpreted as SQL. Use the placeholder {(call.IsPostgres ? "$1" : "?")} and pass the input "
+                $"An input inside a statement would be interpreted as SQL. Use the placeholder {call.Engine.Scripts.FormatPlaceholder(1)} and pass the input "
                     + $"as the next argument: {TruncateForDisplay(templated)}."
             );
     }

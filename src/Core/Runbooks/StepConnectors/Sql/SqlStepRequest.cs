@@ -1,6 +1,6 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
@@ -26,8 +26,6 @@ public sealed record SqlStepRequest
     /// <summary>The leading argument that the worker passes to its SQL client for a read-only step. Runbooks cannot use it.</summary>
     internal const string ReadOnlyMarker = "--enforce-read-only";
 
-    private static readonly string[] Schemes = ["postgresql", "postgres", "mysql", "mariadb"];
-
     public required Uri DatabaseUrl { get; init; }
 
     /// <summary>The connection options from the URL's query string.</summary>
@@ -48,11 +46,10 @@ public sealed record SqlStepRequest
     /// <summary>Whether to print rows as JSON instead of a table.</summary>
     public bool AsJson { get; init; }
 
-    /// <summary>True for PostgreSQL, and false for MySQL or MariaDB.</summary>
-    public bool IsPostgres => IsPostgresUrl(DatabaseUrl);
+    public SqlEngine Engine => SqlEngines.FindByScheme(DatabaseUrl.Scheme)!;
 
     /// <summary>The port from the URL, or the database's default port.</summary>
-    public int Port => DatabaseUrl.Port > 0 ? DatabaseUrl.Port : IsPostgres ? 5432 : 3306;
+    public int Port => DatabaseUrl.Port > 0 ? DatabaseUrl.Port : Engine.DefaultPort;
 
     /// <summary>
     /// Escapes a parameter value so that it is not parsed as the statement separator. A <c>;</c> preceded only by backslashes gets one more
@@ -66,8 +63,7 @@ public sealed record SqlStepRequest
         if (arguments is not [ReadOnlyMarker, ..])
             return Parse(arguments, out problem);
         var call = Parse([.. arguments.Skip(1)], out problem);
-        var dialect = call is { IsPostgres: true } ? SqlDialect.Postgres : SqlDialect.MySql;
-        return call is not null && call.Statements.Any(s => ReadOnlySqlArguments.NeedsTransaction(s.Text, dialect))
+        return call is not null && call.Statements.Any(s => ReadOnlySqlArguments.NeedsTransaction(s.Text, call.Engine.Dialect))
             ? call with { IsReadOnly = true, InTransaction = true }
             : call;
     }
@@ -79,7 +75,8 @@ public sealed record SqlStepRequest
         var rest = arguments.Skip(options.Count).ToList();
         problem = options.Find(o => o is not ("--transaction" or DryRunOption or "--json")) is { } unknown
             ? $"{unknown} is not a supported option. Supported options: --transaction, {DryRunOption}, --json."
-            : rest.Count == 0 || !Uri.TryCreate(rest[0], UriKind.Absolute, out var uri) || !Schemes.Contains(uri.Scheme) || uri.Host.Length == 0
+            : rest.Count == 0 || !Uri.TryCreate(rest[0], UriKind.Absolute, out var uri)
+                || SqlEngines.FindByScheme(uri.Scheme) is null || uri.Host.Length == 0
                 ? "The first argument must be the database URL, such as postgresql://monitor@db-1:5432/app."
             : uri.UserInfo.Contains(':', StringComparison.Ordinal)
                 ? "The URL must not contain a password. Add a credential to the step with 'env: DB_PASSWORD'."
@@ -88,13 +85,14 @@ public sealed record SqlStepRequest
         if (problem is not null)
             return null;
         var address = new Uri(rest[0]);
-        if (SqlUrlOptions.Parse(rest[0], IsPostgresUrl(address), out problem) is not { } settings)
+        var engine = SqlEngines.FindByScheme(address.Scheme)!;
+        if (SqlUrlOptions.Parse(rest[0], engine, out problem) is not { } settings)
             return null;
-        var statements = SplitStatements(rest.Skip(1)).Select(s => SqlParameterTypes.ReadMarkers(s, IsPostgresUrl(address))).ToImmutableArray();
+        var statements = SplitStatements(rest.Skip(1)).Select(s => SqlParameterTypes.ReadMarkers(s, engine)).ToImmutableArray();
         if (statements.Any(s => string.IsNullOrWhiteSpace(s.Text)))
             problem = "One of the SQL statements is empty.";
         else if (options.Contains(DryRunOption))
-            problem = statements.Select(s => ValidateDryRunStatement(s.Text, IsPostgresUrl(address))).FirstOrDefault(p => p is not null);
+            problem = statements.Select(s => engine.Scripts.ValidateDryRun(s.Text)).FirstOrDefault(p => p is not null);
         return problem is not null ? null : new SqlStepRequest
         {
             DatabaseUrl = address,
@@ -105,44 +103,6 @@ public sealed record SqlStepRequest
             AsJson = options.Contains("--json"),
         };
     }
-
-    /// <summary>
-    /// Returns an error message if a dry run could not roll back the statement, or null. MySQL implicitly commits on most statements other
-    /// than row changes, so only reads and row changes are allowed there.
-    /// </summary>
-    private static string? ValidateDryRunStatement(string statement, bool isPostgres) =>
-        isPostgres && FindTransactionEndKeyword(statement) is { } keyword
-            ? $"{keyword} would end the transaction that {DryRunOption} needs to roll back. Remove the statement."
-        : !isPostgres && !RowStatementRegex.IsMatch(statement)
-            ? $"On MySQL and MariaDB, {DryRunOption} supports only single statements that read or change rows. Other statements cannot be rolled back."
-        : null;
-
-    private static string? FindTransactionEndKeyword(string statement)
-    {
-        var match = TransactionEndRegex.Match(statement) is { Success: true } plain
-            ? plain
-            : EndStatementRegex.Match(StripDollarQuotedText(statement));
-        return match.Success ? match.Groups["word"].Value.ToUpperInvariant() : null;
-    }
-
-    /// <summary>Removes dollar-quoted text, such as function and block bodies, where <c>END</c> does not end the transaction.</summary>
-    private static string StripDollarQuotedText(string statement)
-    {
-        var (text, from, openTag) = (new StringBuilder(), 0, (string?)null);
-        foreach (Match quote in DollarQuoteRegex.Matches(statement))
-        {
-            if (openTag is null)
-                text.Append(statement, from, quote.Index - from);
-            else if (quote.Value != openTag)
-                continue;
-            openTag = openTag is null ? quote.Value : null;
-            from = quote.Index + quote.Length;
-        }
-
-        return (openTag is null ? text.Append(statement, from, statement.Length - from) : text).ToString();
-    }
-
-    private static bool IsPostgresUrl(Uri address) => address.Scheme.StartsWith("postgres", StringComparison.Ordinal);
 
     private static bool IsSeparatorOrEscapedSeparator(string word) =>
         word.EndsWith(Separator, StringComparison.Ordinal) && word.AsSpan(0, word.Length - 1).Trim('\\').IsEmpty;
@@ -162,19 +122,4 @@ public sealed record SqlStepRequest
             current.Clear();
         }
     }
-
-    // Matches a keyword that ends a transaction, including one that follows a comment.
-    private static BoundedRegex TransactionEndRegex => field ??= new(
-        @"(^|;|\*/|\n)\s*(?<word>COMMIT|ROLLBACK|ABORT|PREPARE\s+TRANSACTION)\b",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
-
-    // Matches `END` only at the start of a statement, because at the start of a line it usually closes a `CASE`. The client later checks
-    // with the server that the transaction is still open.
-    private static BoundedRegex EndStatementRegex => field ??= new(@"(^|;)\s*(?<word>END)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
-
-    private static BoundedRegex DollarQuoteRegex => field ??= new(@"\$([A-Za-z_][A-Za-z0-9_]*)?\$", RegexOptions.ExplicitCapture);
-
-    private static BoundedRegex RowStatementRegex => field ??= new(
-        @"\A\s*(SELECT|INSERT|UPDATE|DELETE|REPLACE|WITH|SHOW|EXPLAIN|TABLE|VALUES)\b[^;]*;?\s*\z",
-        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture);
 }

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Inputs;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
@@ -53,10 +54,6 @@ public sealed record SqlUrlOptions
         ["verify_identity"] = TlsMode.VerifyFull,
     }.ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
 
-    private static readonly string[] PostgresParameters = ["sslmode", "sslrootcert", "channel_binding", "application_name",
-        "connect_timeout", "options"];
-    private static readonly string[] MySqlParameters = ["sslmode", "ssl-mode", "sslrootcert", "ssl-ca", "application_name", "connect_timeout"];
-
     public TlsMode Tls { get; init; } = TlsMode.Prefer;
 
     /// <summary>Whether the URL names a TLS mode.</summary>
@@ -83,7 +80,7 @@ public sealed record SqlUrlOptions
     /// Parses the query string of a database URL. If it is invalid, returns null and sets the error message. Values that contain templates
     /// are skipped.
     /// </summary>
-    public static SqlUrlOptions? Parse(string url, bool isPostgres, out string? problem)
+    public static SqlUrlOptions? Parse(string url, SqlEngine engine, out string? problem)
     {
         problem = null;
         if (url.Contains('#', StringComparison.Ordinal) && !InputTemplateParser.HasTemplate(url))
@@ -98,8 +95,8 @@ public sealed record SqlUrlOptions
             var parts = pair.Split('=', 2);
             if (!names.Add(parts[0]))
                 problem = $"{parts[0]} appears twice in the URL.";
-            else if (parts.Length == 1 || !(isPostgres ? PostgresParameters : MySqlParameters).Contains(parts[0]))
-                problem = FormatUnknownParameterError(parts[0], isPostgres);
+            else if (parts.Length == 1 || !engine.UrlParameters.Contains(parts[0]))
+                problem = FormatUnknownParameterError(parts[0], engine);
             else if (!InputTemplateParser.HasTemplate(parts[1]))
                 options = options.WithParameter(parts[0], Uri.UnescapeDataString(parts[1]), ref problem);
         }
@@ -110,9 +107,9 @@ public sealed record SqlUrlOptions
         return options is { Tls: TlsMode.Require, RootCertificate: not null } ? options with { Tls = TlsMode.VerifyCa } : options;
     }
 
-    private static string FormatUnknownParameterError(string name, bool isPostgres) => name is "password" or "sslpassword"
+    private static string FormatUnknownParameterError(string name, SqlEngine engine) => name is "password" or "sslpassword"
         ? "The URL must not contain a password. Add a credential with env: DB_PASSWORD to the step."
-        : $"The URL parameter {name} is not supported. Supported parameters: {string.Join(", ", isPostgres ? PostgresParameters : MySqlParameters)}.";
+        : $"The URL parameter {name} is not supported. Supported parameters: {string.Join(", ", engine.UrlParameters)}.";
 
     private SqlUrlOptions WithParameter(string name, string value, ref string? problem)
     {

@@ -1,0 +1,99 @@
+using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines.Postgres;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Rows;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Engines.Postgres.Rows;
+
+/// <summary>Runs a step's changes to rows, and the settings and queries between them, in their written order.</summary>
+/// <param name="maxResultRows">The limit for each of <see cref="StatementResults"/>, or null to keep only excerpts of queries.</param>
+internal sealed class RowScriptRunner(RowTransaction transaction, IReadOnlyList<SqlStatement> statements, int? maxResultRows)
+{
+    private readonly RowSettings _settings = new(transaction.Writer);
+    private readonly SortedDictionary<int, RowStatement> _changes = [];
+
+    internal List<SqlResultTable> QueryResults { get; } = [];
+
+    internal List<StatementResult> StatementResults { get; } = [];
+
+    /// <summary>Returns the statements that change rows.</summary>
+    internal async Task<List<RowStatement>> PrepareAsync()
+    {
+        foreach (var (index, statement) in statements.Index())
+        {
+            if (PostgresRowScript.SetsSearchPath(statement.Text))
+                await _settings.ApplyAsync(statement);
+            else if (!PostgresRowScript.IsSettingOrQuery(statement.Text))
+                _changes[index] = await SqlErrorReporter.TrackAsync(index, RowStatement.PrepareAsync(transaction, statement, maxResultRows > 0));
+        }
+
+        if (_changes.Count == 0)
+            throw new RowChangeException(RowStatement.NoChangeMessage);
+        if (_settings.HasChanges)
+            await ReloadTargetsAsync();
+        return [.. _changes.Values];
+    }
+
+    /// <summary>Returns the keys that the changes reported.</summary>
+    internal async Task<List<(RowTable Table, string?[] Row)>> ExecuteAsync(int maxKeys)
+    {
+        var keys = new List<(RowTable Table, string?[] Row)>();
+        foreach (var (index, statement) in statements.Index())
+        {
+            var execution = maxResultRows is { } maxRows ? ExecuteWithResultAsync(index, statement, maxRows) : ExecuteAsync(index, statement);
+            var rows = await SqlErrorReporter.TrackAsync(index, execution);
+            keys.AddRange(rows.Select(row => (_changes[index].Targets[0], row)));
+            if (keys.Count > maxKeys)
+                throw RowChangeException.ForTooManyRows();
+        }
+
+        // Deferred triggers still get the settings, as they would at COMMIT.
+        if (_settings.HasChanges)
+            await transaction.Writer.ExecuteAsync("SET CONSTRAINTS ALL IMMEDIATE");
+        await _settings.RestoreAsync();
+        return keys;
+    }
+
+    private async Task<IEnumerable<string?[]>> ExecuteAsync(int index, SqlStatement statement)
+    {
+        if (_changes.TryGetValue(index, out var change))
+            return await change.ExecuteAsync(transaction.Writer);
+        if (PostgresRowScript.FindSetting(statement.Text) is not null)
+            await _settings.ApplyAsync(statement);
+        else
+            QueryResults.Add(await transaction.Writer.QueryExcerptAsync($"Query {QueryResults.Count + 1}", statement.Text, statement.Values));
+        return [];
+    }
+
+    private async Task<IEnumerable<string?[]>> ExecuteWithResultAsync(int index, SqlStatement statement, int maxRows)
+    {
+        if (_changes.TryGetValue(index, out var change))
+        {
+            var (keys, result) = await change.ExecuteWithResultAsync(transaction.Writer, maxRows);
+            StatementResults.Add(result);
+            return keys;
+        }
+
+        if (PostgresRowScript.FindSetting(statement.Text) is null)
+        {
+            StatementResults.Add(await transaction.Writer.QueryResultAsync(statement, maxRows));
+            return [];
+        }
+
+        await _settings.ApplyAsync(statement);
+        StatementResults.Add(new());
+        return [];
+    }
+
+    /// <summary>The names of the columns' types depend on the search path.</summary>
+    private async Task ReloadTargetsAsync()
+    {
+        await _settings.RestoreAsync();
+        transaction.Tables.Clear();
+        foreach (var targets in _changes.Values.Select(change => change.Targets))
+        {
+            for (var i = 0; i < targets.Count; i++)
+                targets[i] = await transaction.Tables.ReadAsync(targets[i].Name);
+        }
+    }
+}

@@ -1,0 +1,141 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Engines.Postgres;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Rows;
+using Npgsql;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Engines.Postgres.Rows;
+
+/// <summary>
+/// A statement that the server has confirmed to change rows. If it can be a subquery, it also returns the keys of those rows, which avoids a
+/// scan, and stops at the first row above the limit.
+/// </summary>
+/// <param name="Targets">The tables that it names.</param>
+internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targets, bool ReturnsKeys = false)
+{
+    internal const string NoChangeMessage = "only INSERT, UPDATE, DELETE and MERGE can be previewed and undone";
+
+    private const string LimitMarker = "cavra: too many rows: ";
+
+    /// <param name="keepsResult">Whether the rows of the statement's own <c>RETURNING</c> are needed too.</param>
+    internal static async Task<RowStatement> PrepareAsync(RowTransaction transaction, SqlStatement statement, bool keepsResult)
+    {
+        var plan = await transaction.Writer.QueryColumnAsync($"EXPLAIN (VERBOSE, COSTS OFF, FORMAT JSON)\n{statement.Text}", statement.Values);
+        var queries = JsonNode.Parse(plan[0], documentOptions: new() { MaxDepth = 1000 })!.AsArray();
+        var writes = queries.OfType<JsonObject>().SelectMany(query => ListWrites(query["Plan"]!)).ToList();
+        if (queries.Count > 1)
+            writes = OmitRuleActions(writes, statement.Text);
+        if (writes.Count == 0)
+            throw new RowChangeException(NoChangeMessage);
+        var targets = new List<RowTable>();
+        foreach (var write in writes)
+            targets.Add(await transaction.Tables.ReadAsync($"{ReadName(write, "Schema")}.{ReadName(write, "Relation Name")}"));
+
+        if (queries.Count > 1 || writes is not [var only] || only != queries[0]!["Plan"])
+            return new(statement, targets);
+        var wrapped = statement with { Text = Wrap(statement.Text, only, targets[0], keepsResult) };
+        return await IsValidAsync(transaction.Writer, wrapped) ? new(wrapped, targets, ReturnsKeys: true) : new(statement, targets);
+    }
+
+    /// <summary>Runs the statement, and returns rows of its first target in which only the key is set.</summary>
+    internal async Task<IEnumerable<string?[]>> ExecuteAsync(RowConnection writer)
+    {
+        if (ReturnsKeys)
+            return ExpandKeys(await EnforceLimitAsync(writer.QueryAsync(Statement.Text, Statement.Values)));
+        await writer.ExecuteAsync(Statement.Text, Statement.Values);
+        return [];
+    }
+
+    /// <summary>Also returns the result that the statement would have had as it was written.</summary>
+    internal async Task<(IEnumerable<string?[]> Keys, StatementResult Result)> ExecuteWithResultAsync(RowConnection writer, int maxRows)
+    {
+        if (!ReturnsKeys)
+            return ([], await writer.QueryResultAsync(Statement, maxRows));
+        var table = (await EnforceLimitAsync(writer.QueryResultAsync(Statement, int.MaxValue))).Table!;
+        if (table.Truncated)
+            throw RowChangeException.ForTooManyBytes();
+
+        // The key and the check of the limit precede the statement's own columns, and the key follows them again.
+        var keyLength = Targets[0].Key.Length;
+        if (table.Columns.Length == keyLength + 1)
+            return (ExpandKeys(table.Rows), new(table.Rows.Length));
+        var own = (keyLength + 1)..^keyLength;
+        var returned = table with
+        {
+            Columns = table.Columns[own],
+            Rows = [.. table.Rows.Take(maxRows).Select(row => row[own])],
+            Truncated = table.Rows.Length > maxRows,
+        };
+        return (ExpandKeys(table.Rows), new(table.Rows.Length, returned));
+    }
+
+    private IEnumerable<string?[]> ExpandKeys(IEnumerable<string?[]> keys)
+    {
+        var sources = Array.ConvertAll(Targets[0].Columns, column => Array.IndexOf(Targets[0].Key, column.Name));
+        return keys.Select(key => Array.ConvertAll(sources, key.ElementAtOrDefault));
+    }
+
+    private static async Task<T> EnforceLimitAsync<T>(Task<T> execution)
+    {
+        try
+        {
+            return await execution;
+        }
+        catch (PostgresException error) when (error.MessageText.Contains(LimitMarker, StringComparison.Ordinal))
+        {
+            throw RowChangeException.ForTooManyRows();
+        }
+    }
+
+    /// <summary>A rule's actions are planned as further queries. Their rows are treated like a trigger's, so an undo keeps them.</summary>
+    private static List<JsonNode> OmitRuleActions(List<JsonNode> writes, string text)
+    {
+        if (writes.Count <= 1)
+            return writes;
+        var names = SqlStatementAnalyzer.ListNames(text, PostgresEngine.Instance)
+            .Select(name => name.Split('.')[^1]).ToHashSet(StringComparer.Ordinal);
+        var named = writes.FindAll(write => names.Contains((string)write["Relation Name"]!));
+        if (named.Count != 1)
+            throw new RowChangeException("rules turn the statement into several changes, so Cavra cannot tell which of them to undo");
+        return named;
+    }
+
+    private static string Wrap(string text, JsonNode write, RowTable table, bool keepsResult)
+    {
+        var returned = keepsResult && write["Output"] is not null ? ", cavra_change.*" : "";
+        var keys = table.Key.Select((name, index) => $", {ReadName(write, "Alias")}.{RowText.QuoteName(name)} AS cavra_key{index}");
+        return $"""
+            WITH cavra_change AS (
+            {text}
+            {(write["Output"] is null ? "RETURNING 1" : "")}{string.Concat(keys)})
+            SELECT {string.Concat(table.Key.Select((_, index) => $"cavra_key{index}, "))}
+                CASE WHEN row_number() OVER w > {RowLimits.MaxRows} THEN ('{LimitMarker}' || row_number() OVER w)::int END{returned}
+            FROM cavra_change WINDOW w AS (ROWS CURRENT ROW)
+            """;
+    }
+
+    private static string ReadName(JsonNode node, string property) => RowText.QuoteName((string)node[property]!);
+
+    private static IEnumerable<JsonNode> ListWrites(JsonNode node)
+    {
+        var nested = (node["Plans"]?.AsArray() ?? []).SelectMany(child => ListWrites(child!));
+        return (string?)node["Node Type"] == "ModifyTable" ? nested.Prepend(node) : nested;
+    }
+
+    private static async Task<bool> IsValidAsync(RowConnection writer, SqlStatement statement)
+    {
+        await writer.ExecuteAsync("SAVEPOINT cavra");
+        try
+        {
+            await writer.ExecuteAsync($"EXPLAIN {statement.Text}", statement.Values);
+            await writer.ExecuteAsync("RELEASE cavra");
+            return true;
+        }
+        catch (PostgresException error) when (error.InvariantSeverity == "ERROR")
+        {
+            await writer.ExecuteAsync("ROLLBACK TO cavra; RELEASE cavra");
+            return false;
+        }
+    }
+}

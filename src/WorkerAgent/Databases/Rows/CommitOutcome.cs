@@ -1,0 +1,8 @@
+namespace Cavra.Actors.WorkerAgent.Databases.Rows;
+
+internal enum CommitOutcome
+{
+    Committed,
+    NotCommitted,
+    Unknown,
+}
