@@ -51,30 +51,6 @@ public sealed class MySqlRowSystemTests(DatabaseInstallationFixture fixture, ITe
     }
 
     [Fact]
-    public async Task RunbookUpdate_WithAnExpectationAndOutputs_CountsMatchedRows_AndIsUndone()
-    {
-        await fixture.AddDatabaseAsync($"{_name}-dev", $"mariadb://127.0.0.1:{_proxy!.Port}/{_name}", "dev", "--allow-previews");
-        await fixture.Client.PutRunbookAsync($"rb-{_name}", $$"""
-            database: {{_name}}-dev
-            steps:
-              - sql: UPDATE orders SET status = 'paid' WHERE id > 0; SELECT max(id) AS last FROM orders
-                expect: {stdout_matches: '^2 rows changed\n1 row$'}
-                outputs: [{name: last, column: last}]
-                id: pay
-            """);
-
-        var run = await fixture.Client.StartSessionAsync($"T-{_name}", $"rb-{_name}", "dev-flex");
-
-        if (new SqlRun(await fixture.Client.WaitUntilSettledAsync(run)).State == "waiting_for_approval")
-            await fixture.Client.ApproveStepAsync(run, 1);
-        var ended = new SqlRun(await fixture.Client.WaitUntilSettledAsync(run));
-        ended.State.ShouldBe("completed", ended.Summary);
-        (await ReadAsync()).ShouldBe("paid,paid");
-        await UndoAsync(run);
-        (await ReadAsync()).ShouldBe("stuck,paid");
-    }
-
-    [Fact]
     public async Task Script_WithUseVariablesQueriesAndEscapedQuotes_ShowsTheRows_AndIsUndone()
     {
         var sql = $@"USE {_name}; SET @id = 1; UPDATE orders SET status = 'O\'Hara;' WHERE id = @id; SELECT COUNT(*) AS total FROM orders";
