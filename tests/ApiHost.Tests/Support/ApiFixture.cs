@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using Cavra.Actors.ApiHost.Hosting;
+using Cavra.Actors.ApiHost.Tests.Releases.Replay;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Testing.Collections;
@@ -141,7 +142,7 @@ internal sealed class TestApiServer : IAsyncDisposable
 
     public TestApiClient CreateClient(string? token)
     {
-        var http = new HttpClient(new SocketsHttpHandler { MaxConnectionsPerServer = 256 })
+        var http = new HttpClient(RequestRecorder.Wrap(new SocketsHttpHandler { MaxConnectionsPerServer = 256 }))
         {
             BaseAddress = Address,
             Timeout = TimeSpan.FromSeconds(60),
