@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.Application.Accounts;
 using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;
 

@@ -1,6 +1,10 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
+using System.Net.Mime;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Application.Undo;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Kubernetes;
@@ -12,106 +16,70 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// <summary>Endpoints on the worker port for the objects that steps with <c>rollback: auto</c> save.</summary>
 internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
 {
-    private const string Path = "/{worker_id}/sessions/{id}/saved-objects";
-    private const string ChunkPath = "/{worker_id}/sessions/{id}/copy-chunks";
-
-    public void Map(IEndpointRouteBuilder group)
+    public void Map(IEndpointRouteBuilder agent)
     {
-        group.MapPut(Path, context => HandleRequestAsync(context, SavedObjectAction.Save),
-            CreateDoc("Save a copy of a Kubernetes object before the worker's current step changes it", ApiError.FileTooLarge, ApiError.FilesFull) with
-            {
-                BodyMediaTypes = ["application/octet-stream"],
-            });
-        group.MapPut("/{worker_id}/sessions/{id}/sql-results", context => HandleRequestAsync(context, SavedObjectAction.SaveResult),
-            CreateDoc("Store a page of the rows that a database returned to the current step", ApiError.FileTooLarge, ApiError.FilesFull) with
-            {
-                BodyMediaTypes = ["application/octet-stream"],
-            });
-        group.MapGet(Path, context => HandleRequestAsync(context, SavedObjectAction.LoadPrevious),
-            CreateDoc("Get the saved copy of the next Kubernetes object to restore during a step's rollback", ApiError.DigestMismatch) with
-            {
-                ResponseExample = """{"position":1000001,"content":"H4sI"}""",
-            });
-        group.MapDelete(Path, context => HandleRequestAsync(context, SavedObjectAction.Remove),
-            CreateDoc("Delete the saved copy of a Kubernetes object that has been restored or was never changed"));
-        group.MapGet(ChunkPath, context => HandleRequestAsync(context, SavedObjectAction.LoadChunk),
-            CreateDoc("Get a chunk of the file that a step uploads", ApiError.NoSuchFile, ApiError.DigestMismatch) with
-            {
-                ResponseMediaType = "application/octet-stream",
-                ResponseExample = null,
-            });
-        group.MapPut(ChunkPath, context => HandleRequestAsync(context, SavedObjectAction.SaveChunk),
-            CreateDoc("Store a chunk of the file that a step downloads", ApiError.FileTooLarge, ApiError.FilesFull, ApiError.NoSuchFile) with
-            {
-                Status = StatusCodes.Status204NoContent,
-                ResponseExample = null,
-                BodyMediaTypes = ["application/octet-stream"],
-            });
+        var group = agent.MapGroup("/{worker_id}/sessions/{id}")
+            .ProducesErrors(ApiError.NotFound, ApiError.StaleAssignment, ApiError.CredentialError);
+        group.MapGet("/saved-objects", CreateHandler(SavedObjectAction.LoadPrevious))
+            .WithSummary("Get the saved copy of the next Kubernetes object to restore during a step's rollback")
+            .WithResponseExample("""{"position":1000001,"content":"H4sI"}""")
+            .ProducesErrors(ApiError.DigestMismatch);
+        group.MapDelete("/saved-objects", CreateHandler(SavedObjectAction.Remove))
+            .WithSummary("Delete the saved copy of a Kubernetes object that has been restored or was never changed")
+            .WithResponseExample("{}");
+        group.MapGet("/copy-chunks", CreateHandler(SavedObjectAction.LoadChunk))
+            .WithSummary("Get a chunk of the file that a step uploads")
+            .ProducesContent(MediaTypeNames.Application.Octet)
+            .ProducesErrors(ApiError.NoSuchFile, ApiError.DigestMismatch);
+
+        var uploads = group.MapGroup("").AcceptsContent(MediaTypeNames.Application.Octet).ProducesErrors(ApiError.FileTooLarge, ApiError.FilesFull);
+        uploads.MapPut("/saved-objects", CreateHandler(SavedObjectAction.Save))
+            .WithSummary("Save a copy of a Kubernetes object before the worker's current step changes it")
+            .WithResponseExample("{}");
+        uploads.MapPut("/sql-results", CreateHandler(SavedObjectAction.SaveResult))
+            .WithSummary("Store a page of the rows that a database returned to the current step")
+            .WithResponseExample("{}");
+        uploads.MapPut("/copy-chunks", CreateHandler(SavedObjectAction.SaveChunk))
+            .WithSummary("Store a chunk of the file that a step downloads")
+            .WithStatus(StatusCodes.Status204NoContent)
+            .ProducesErrors(ApiError.NoSuchFile);
     }
 
-    private static RouteDoc CreateDoc(string summary, params ApiError[] errors) => new(summary)
-    {
-        QueryParameters =
-        [
-            new("step", "The step's number in the run", true, QueryParameterDoc.IntegerSchema),
-            new("position", "The saved object's sequence number: (step attempt number * 1,000,000) + (change number within that attempt)",
-                true, QueryParameterDoc.IntegerSchema),
-        ],
-        ResponseExample = "{}",
-        ErrorCodes = [ApiError.WorkerMismatch, ApiError.NotFound, ApiError.StaleAssignment, ApiError.CredentialError, .. errors],
-    };
+    private Func<Query<SavedObjectQuery>, WorkerConnectionIdentity, HttpContext, Task<IResult>> CreateHandler(SavedObjectAction action) =>
+        (query, identity, context) => HandleAsync(action, query.Value, identity, context);
 
-    private async Task HandleRequestAsync(HttpContext context, SavedObjectAction action)
+    private async Task<IResult> HandleAsync(SavedObjectAction action, SavedObjectQuery query, WorkerConnectionIdentity identity, HttpContext context)
     {
-        var identity = WorkerConnectionIdentity.FromHttpContext(context);
-        if (!await identity.ValidateIdOrWriteProblemAsync(context, context.Request.RouteValues["worker_id"] as string)) return;
-        var query = new QueryParameterReader(context);
-        var step = query.GetInteger("step", null, 1, WorkerRequestValidator.MaxNumber) ?? ReportMissing(query, "step");
-        var position = query.GetInteger("position", null, 1, long.MaxValue) ?? ReportMissing(query, "position");
-        if (!await query.ValidateOrWriteProblemAsync() || await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } session)
-            return;
-        var content = action is SavedObjectAction.Save or SavedObjectAction.SaveResult or SavedObjectAction.SaveChunk
+        if (RequestSessionResolver.ParseId(context) is not { } session) return RunPermissions.NotFound.ToResult();
+        var content = HttpMethods.IsPut(context.Request.Method)
             ? await FileUploadReader.ReadOrWriteProblemAsync(context, SavedObject.MaxBytes, ApiError.FileTooLarge)
             : [];
-        if (content is null) return;
+        if (content is null) return TypedResults.Empty;
         var (found, refusal) = await savedObjects.HandleRequestAsync(
-            identity.Worker, new(action, session, (int)step, position, content), context.RequestAborted);
-        if (refusal is not null)
-        {
-            await ProblemResponseWriter.WriteAsync(context, refusal);
-            return;
-        }
+            identity.Worker, new(action, session, query.Step, query.Position, content), context.RequestAborted);
+        if (refusal is not null) return refusal.ToResult();
 
         context.Response.Headers.CacheControl = "no-store";
-        if (action == SavedObjectAction.SaveChunk)
+        switch (action)
         {
-            ChunkBufferPool.Return(content);
-            context.Response.StatusCode = StatusCodes.Status204NoContent;
-            return;
+            case SavedObjectAction.SaveChunk:
+                ChunkBufferPool.Return(content);
+                return TypedResults.NoContent();
+            case SavedObjectAction.LoadChunk:
+                await ChunkResponseWriter.WriteAsync(context, found!.Content);
+                return TypedResults.Empty;
+            default:
+                return found is null ? TypedResults.Text("{}", MediaTypeNames.Application.Json) : new ApiResult<SavedObject> { Body = found };
         }
-
-        if (action == SavedObjectAction.LoadChunk)
-        {
-            await ChunkResponseWriter.WriteAsync(context, found!.Content);
-            return;
-        }
-
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
-        {
-            json.WriteStartObject();
-            if (found is not null)
-            {
-                json.WriteNumber("position", found.Position);
-                json.WriteBase64String("content", found.Content);
-            }
-
-            json.WriteEndObject();
-        });
     }
+}
 
-    private static long ReportMissing(QueryParameterReader query, string name)
-    {
-        query.Fail(name, "is required");
-        return 0;
-    }
+internal sealed record SavedObjectQuery : IApiRequest
+{
+    [Required, Range(1, WorkerRequestValidator.MaxNumber), Description("The step's number in the run")]
+    public int Step { get; init; }
+
+    [Required, Range(1, long.MaxValue)]
+    [Description("The saved object's sequence number: (step attempt number * 1,000,000) + (change number within that attempt)")]
+    public long Position { get; init; }
 }

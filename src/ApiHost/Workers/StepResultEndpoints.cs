@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Application.Workers.Frames;
 using Cavra.Actors.Wire;
@@ -13,39 +14,26 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// </summary>
 internal sealed class StepResultEndpoints(WorkerGrainClientFactory clients, ApiSettings settings)
 {
-    /// <summary>Records a step result and responds with <c>{accepted, duplicate}</c>.</summary>
-    public async Task ReportStepResultAsync(HttpContext context)
+    public void Map(IEndpointRouteBuilder group) => group.MapPost("/{worker_id}/complete-step", ReportAsync)
+        .WithSummary("Report a step's result in an HTTP request instead of over the worker's WebSocket or long-polling connection")
+        .AcceptsSchema("StepResult", FrameSchemaProvider.BuildRequestBodySchema<StepResultFrame>)
+        .WithRequestExample(
+            """{"session_id":1,"assignment_id":"asg-1-1","step_number":1,"attempt":1,"status":"succeeded","exit_code":0,"execution_ms":12,"idempotency_key":"asg-1-1:1:1"}""")
+        .WithResponseExample("""{"accepted":true,"duplicate":false}""")
+        .ProducesErrors(ApiError.StaleAssignment, ApiError.NotFound);
+
+    // The body is a frame, whose unknown fields are ignored.
+    private async Task<ApiResult<StepResultReceipt>> ReportAsync(JsonElement body, WorkerConnectionIdentity identity)
     {
-        var identity = WorkerConnectionIdentity.FromHttpContext(context);
-        if (!await identity.ValidateIdOrWriteProblemAsync(context, context.Request.RouteValues["worker_id"] as string)) return;
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var (frame, fault) = ParseResultFrame(body.Root);
-        if (frame is null)
-        {
-            await ProblemResponseWriter.WriteValidationErrorAsync(context, fault!.Path is ['$', '.', .. var field]
-                ? field
-                : "body", "must be " + fault.Expected);
-            return;
-        }
+        var (frame, fault) = ParseResultFrame(body);
+        if (frame is null) return FieldErrors.Refuse(fault!.Path is ['$', '.', .. var field] ? field : "body", "must be " + fault.Expected);
 
         using var redaction = new FrameRedactor(settings.Redaction);
-        var receipts = await clients.CreateForWorker(identity)
-            .ReportFramesAsync(frame.SessionId, [redaction.RedactFrame((SessionFrame)WorkerFrameParser.SanitizeFrame(frame))]);
-        var receipt = receipts[0];
-        if (!receipt.Accepted)
-            await ProblemResponseWriter.WriteAsync(
-                context,
-                ApiError.FromWire(receipt.Code ?? ApiError.StaleAssignment),
-                "The result was rejected because the run is no longer assigned to this worker."
-            );
-        else
-            await ApiResponseWriter.WriteBytesAsync(
-                context,
-                StatusCodes.Status200OK,
-                "application/json",
-                Encoding.UTF8.GetBytes($$"""{"accepted":true,"duplicate":{{(receipt.Duplicate ? "true" : "false")}}}""")
-            );
+        var redacted = redaction.RedactFrame((SessionFrame)WorkerFrameParser.SanitizeFrame(frame));
+        var receipt = (await clients.CreateForWorker(identity).ReportFramesAsync(frame.SessionId, [redacted]))[0];
+        if (receipt.Accepted) return new StepResultReceipt(Accepted: true, receipt.Duplicate);
+        return Refusal.Create(
+            ApiError.FromWire(receipt.Code ?? ApiError.StaleAssignment), "The result was rejected because the run is no longer assigned to this worker.");
     }
 
     private static (StepResultFrame? Frame, FrameValidationError? Fault) ParseResultFrame(JsonElement body)
@@ -61,3 +49,7 @@ internal sealed class StepResultEndpoints(WorkerGrainClientFactory clients, ApiS
         }
     }
 }
+
+/// <summary>Confirms a step's result.</summary>
+/// <param name="Duplicate">Whether the server already had it.</param>
+internal sealed record StepResultReceipt(bool Accepted, bool Duplicate);

@@ -1,4 +1,3 @@
-using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Wire;
@@ -29,23 +28,21 @@ internal sealed record WorkerConnectionIdentity : WorkerIdentity
         return identity;
     }
 
-    /// <summary>
-    /// Returns true if the worker ID from the path or body is absent or matches the certificate, whose key is not retired. Otherwise,
-    /// writes a 403 response and returns false.
-    /// </summary>
-    public async ValueTask<bool> ValidateIdOrWriteProblemAsync(HttpContext context, string? workerId)
+    public static ValueTask<WorkerConnectionIdentity?> BindAsync(HttpContext context) => new(FromHttpContext(context));
+
+    /// <summary>Refuses a request whose path names another worker than its certificate, or whose key is retired.</summary>
+    public static ValueTask<Refusal?> CheckRequestAsync(HttpContext context)
     {
-        if (workerId is null || workerId == Worker.Value)
-            return await ValidateKeyOrWriteProblemAsync(context, context.WebSockets.IsWebSocketRequest);
-        await ProblemResponseWriter.WriteAsync(context, ApiError.WorkerMismatch, $"The certificate belongs to worker '{Worker}'.");
-        return false;
+        var identity = FromHttpContext(context);
+        if (identity.CheckName(context.Request.RouteValues["worker_id"] as string) is { } mismatch) return new(mismatch);
+        return identity.CheckKeyAsync(context, opensChannel: context.WebSockets.IsWebSocketRequest);
     }
 
-    public async ValueTask<bool> ValidateKeyOrWriteProblemAsync(HttpContext context, bool opensChannel)
-    {
-        if (await context.RequestServices.GetRequiredService<RetiredKeyChecker>().FindRefusalAsync(this, opensChannel) is not { } refusal)
-            return true;
-        await ProblemResponseWriter.WriteAsync(context, ApiError.WorkerMismatch, refusal.Detail);
-        return false;
-    }
+    /// <summary>Refuses a worker ID that is present and differs from the certificate's.</summary>
+    public Refusal? CheckName(string? workerId) => workerId is null || workerId == Worker.Value
+        ? null
+        : Refusal.Create(ApiError.WorkerMismatch, $"The certificate belongs to worker '{Worker}'.");
+
+    public ValueTask<Refusal?> CheckKeyAsync(HttpContext context, bool opensChannel) =>
+        context.RequestServices.GetRequiredService<RetiredKeyChecker>().FindRefusalAsync(this, opensChannel);
 }

@@ -1,7 +1,11 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
+using System.Net.Mime;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Requests;
+using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Application.Workers;
-using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -12,68 +16,63 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// </summary>
 internal sealed class WorkerFileEndpoints(WorkerGrainClientFactory clients, SessionFileTransferService files)
 {
-    /// <summary>Handles <c>GET /api/v1/agent/{worker_id}/sessions/{id}/files/{sha256}</c>.</summary>
-    public async Task DownloadInputFileAsync(HttpContext context)
+    public void Map(IEndpointRouteBuilder agent)
     {
-        if (await ResolveTargetOrWriteProblemAsync(context) is not var (client, session))
-            return;
-        if (await files.LoadInputFileAsync(client, session, GetRouteDigest(context), context.RequestAborted) is { } content)
-            await ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, "application/octet-stream", content);
-        else
-            await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The run is not assigned to this worker, or the file was not found.");
+        var group = agent.MapGroup("/{worker_id}/sessions/{id}").ProducesErrors(ApiError.NotFound);
+        group.MapGet("/files/{sha256}", DownloadInputAsync)
+            .WithSummary("Download an input file for a run assigned to this worker")
+            .ProducesContent(MediaTypeNames.Application.Octet);
+        group.MapGet("/kept-files", GetArtifactSpaceAsync)
+            .WithSummary("Get the size limit for the next artifact that the worker uploads for a run")
+            .WithResponseExample("""{"bytes":1073741824,"limit":"CAVRA_KEPT_FILES__FILE"}""");
+        group.MapPut("/kept-files/{sha256}", UploadChunkAsync)
+            .WithSummary("Upload up to 1 MiB of an artifact. Send an empty chunk to start the upload. After all bytes are stored, send another empty chunk to complete it")
+            .AcceptsContent(MediaTypeNames.Application.Octet)
+            .WithResponseExample("""{"stored":1048576,"whole":false}""")
+            .ProducesErrors(ApiError.FileTooLarge, ApiError.FilesFull, ApiError.DigestMismatch);
     }
 
-    /// <summary>Handles <c>GET /api/v1/agent/{worker_id}/sessions/{id}/kept-files</c>.</summary>
-    public async Task GetArtifactSizeLimitAsync(HttpContext context)
+    private async Task<IResult> DownloadInputAsync(string sha256, WorkerConnectionIdentity identity, HttpContext context)
     {
-        if (await ResolveTargetOrWriteProblemAsync(context) is not var (client, session))
-            return;
-        var (bytes, limit, refusal) = await files.GetAvailableArtifactSpaceAsync(client, session, context.RequestAborted);
-        if (refusal is not null)
-            await ProblemResponseWriter.WriteAsync(context, refusal);
-        else
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
-            {
-                json.WriteStartObject();
-                json.WriteNumber("bytes", bytes);
-                json.WriteString("limit", limit);
-                json.WriteEndObject();
-            });
+        if (RequestSessionResolver.ParseId(context) is not { } session) return RunPermissions.NotFound.ToResult();
+        if (await files.LoadInputFileAsync(clients.CreateForWorker(identity), session, sha256, context.RequestAborted) is { } content)
+            return TypedResults.Bytes(content);
+        return Refusal.Create(ApiError.NotFound, "The run is not assigned to this worker, or the file was not found.").ToResult();
     }
 
-    /// <summary>Handles <c>PUT /api/v1/agent/{worker_id}/sessions/{id}/kept-files/{sha256}</c>.</summary>
-    public async Task UploadArtifactChunkAsync(HttpContext context)
+    private async Task<ApiResult<ArtifactSpace>> GetArtifactSpaceAsync(WorkerConnectionIdentity identity, HttpContext context)
     {
-        var query = new QueryParameterReader(context);
-        var size = query.GetInteger("size", null, 0, long.MaxValue);
-        var offset = query.GetInteger("offset", 0, 0, long.MaxValue)!.Value;
-        if (size is null) query.Fail<string>("size", "is required and must be the total file size in bytes");
-        if (!InputFile.IsValidDigest(GetRouteDigest(context))) query.Fail<string>("sha256", "must be a SHA-256 digest in lowercase hex");
-        if (!await query.ValidateOrWriteProblemAsync() || await ResolveTargetOrWriteProblemAsync(context) is not var (client, session))
-            return;
-        var content = await FileUploadReader.ReadOrWriteProblemAsync(context, KeptFile.ChunkBytes, ApiError.FileTooLarge);
-        if (content is null) return;
+        if (RequestSessionResolver.ParseId(context) is not { } session) return RunPermissions.NotFound;
+        var (bytes, limit, refusal) = await files.GetAvailableArtifactSpaceAsync(clients.CreateForWorker(identity), session, context.RequestAborted);
+        return refusal is null ? new ArtifactSpace(bytes, limit) : refusal;
+    }
+
+    private async Task<ApiResult<ArtifactProgress>> UploadChunkAsync(
+        string sha256, Query<ArtifactChunkQuery> query, RequestErrors errors, WorkerConnectionIdentity identity, HttpContext context)
+    {
+        if (!InputFile.IsValidDigest(sha256)) errors.Fail("sha256", "must be a SHA-256 digest in lowercase hex");
+        if (errors.HasErrors) return errors.ToRefusal();
+        if (RequestSessionResolver.ParseId(context) is not { } session) return RunPermissions.NotFound;
+        if (await FileUploadReader.ReadOrWriteProblemAsync(context, KeptFile.ChunkBytes, ApiError.FileTooLarge) is not { } content)
+            return ApiResult<ArtifactProgress>.ProblemWritten;
         var (progress, refusal) = await files.StoreArtifactChunkAsync(
-            client, session, new(GetRouteDigest(context), size!.Value, offset, content), context.RequestAborted);
-        if (refusal is not null)
-            await ProblemResponseWriter.WriteAsync(context, refusal);
-        else
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
-            {
-                json.WriteStartObject();
-                json.WriteNumber("stored", progress!.StoredBytes);
-                json.WriteBoolean("whole", progress.IsComplete);
-                json.WriteEndObject();
-            });
-    }
-
-    private static string GetRouteDigest(HttpContext context) => context.Request.RouteValues["sha256"] as string ?? "";
-
-    /// <summary>Returns the calling worker's client and the session ID from the path. Returns null after writing an error response.</summary>
-    private async Task<(WorkerGrainClient Client, SessionId Session)?> ResolveTargetOrWriteProblemAsync(HttpContext context)
-    {
-        var identity = WorkerConnectionIdentity.FromHttpContext(context);
-        if (!await identity.ValidateIdOrWriteProblemAsync(context, context.Request.RouteValues["worker_id"] as string)) return null;
-        return await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is { } session ? (clients.CreateForWorker(identity), session) : null;
+            clients.CreateForWorker(identity), session, new(sha256, query.Value.Size, query.Value.Offset, content), context.RequestAborted);
+        return refusal is null ? new ArtifactProgress(progress!.StoredBytes, progress.IsComplete) : refusal;
     }
 }
+
+internal sealed record ArtifactChunkQuery : IApiRequest
+{
+    [Required, Range(0, long.MaxValue), Description("The total file size in bytes")]
+    public long Size { get; init; }
+
+    [Range(0, long.MaxValue), Description("The byte offset of this chunk. Use the 'stored' value from the previous response")]
+    public long Offset { get; init; }
+}
+
+/// <summary>The size limit for the next artifact.</summary>
+/// <param name="Limit">The setting that imposes the limit.</param>
+internal sealed record ArtifactSpace(long Bytes, string Limit);
+
+/// <summary>How many bytes of an artifact are stored, and whether it is complete.</summary>
+internal sealed record ArtifactProgress(long Stored, bool Whole);

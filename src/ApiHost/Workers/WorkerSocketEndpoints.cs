@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Workers;
 
@@ -25,22 +26,25 @@ internal sealed class WorkerSocketEndpoints(
 
     private const int MaxMissedPings = 3;
 
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/ws/agents/{worker_id}", ServeChannelAsync)
+        .WithSummary("Exchange worker protocol messages over WebSocket")
+        .WithStatus(StatusCodes.Status101SwitchingProtocols)
+        .ProducesErrors(ApiError.WorkerNotRegistered);
+
     /// <summary>Accepts a worker's WebSocket and serves the channel until it closes.</summary>
-    public async Task ServeChannelAsync(HttpContext context)
+    private async Task ServeChannelAsync(HttpContext context)
     {
-        var identity = WorkerConnectionIdentity.FromHttpContext(context);
-        if (!await identity.ValidateIdOrWriteProblemAsync(context, context.Request.RouteValues["worker_id"] as string)) return;
         if (!context.WebSockets.IsWebSocketRequest)
         {
             await ProblemResponseWriter.WriteValidationErrorAsync(context, "Upgrade", "This endpoint requires a WebSocket connection.");
             return;
         }
 
-        var client = clients.CreateForWorker(identity);
+        var client = clients.CreateForWorker(WorkerConnectionIdentity.FromHttpContext(context));
         var worker = client.WorkerGrain;
         if (await worker.GetWorkerViewAsync() is null)
         {
-            await WorkerRegistrationEndpoints.WriteNotRegisteredAsync(context);
+            await ProblemResponseWriter.WriteAsync(context, WorkerRegistrationEndpoints.NotRegistered);
             return;
         }
 

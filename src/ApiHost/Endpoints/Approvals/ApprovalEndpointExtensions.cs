@@ -8,6 +8,5 @@ internal static class ApprovalEndpointExtensions
     {
         routes.GetOrCreateEndpoints<ApprovalEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<GrantEndpoints>().Map(routes);
-        routes.GetOrCreateEndpoints<GrantRequestEndpoints>().Map(routes);
     }
 }

@@ -1,163 +1,48 @@
-using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
-using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Approvals;
-using Cavra.Actors.Application.Credentials;
-using Cavra.Actors.Application.People;
-using Cavra.Actors.Application.Previews;
-using Cavra.Actors.Application.SinglePerson;
-using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Policy.Suggestions;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Registries;
-using Cavra.Actors.Runbooks.Approvals;
-using Cavra.Actors.Sessions;
-using Cavra.Actors.Subjects;
-using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 
-/// <summary>
-/// Handles <c>GET /api/v1/approvals</c>. Lists approvals by time until expiry and reports whether the caller may vote on each.
-/// </summary>
-internal sealed class ApprovalEndpoints(
-    IApprovalReader reader, ISubjectDirectory directory, VoteAuthorizer voteAuthorizer, ServiceAccountAuthorizer accountLimits,
-    IRemovedSubjects removals,
-    ShellStateProtector shellState, RunAuthorizer access, PolicyDataProvider policy, IRegistryDirectory<BuiltInUser> users,
-    SinglePersonMode singlePerson, TeamOfTwoRule pair, PrivateDiffReader diffs, RunPrivacy privacy, TimeProvider time)
+/// <summary>Handles <c>GET /api/v1/approvals</c>.</summary>
+internal sealed class ApprovalEndpoints(ApprovalInbox inbox)
 {
-    private const int MaxHostsPerStep = 20;
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/approvals", ListAsync)
+        .WithSummary("List approvals, sorted by expiration time")
+        .RequireAuthorization(AccessPolicies.Read);
 
-    public void Map(IEndpointRouteBuilder routes) => routes
-        .MapGroup("/api/v1/approvals")
-        .RequireAuthorization(AccessPolicies.Read)
-        .MapGet("", ListApprovalsAsync, new RouteDoc("List approvals, sorted by expiration time")
-        {
-            ResponseType = typeof(Page<ApprovalItem>),
-            QueryParameters =
-            [
-                new("state", "Filter by state (default: open)", Schema: QueryParameterDoc.CreateEnumSchema("open, decided, all")),
-                new("session_id", "Filter by run ID", Schema: QueryParameterDoc.IntegerSchema),
-                new("steps", "Set to false to omit steps, commands and the output of earlier steps", Schema: QueryParameterDoc.BooleanSchema),
-                new("all_hosts",
-                    $"Set to false to list at most {MaxHostsPerStep} hosts per step. The total is returned in host_count",
-                    Schema: QueryParameterDoc.BooleanSchema),
-                ViewParameter.CreateDoc("list each repeated step once, even if steps is false, and change the default of all_hosts to false"),
-                .. QueryParameterDoc.PagingParameters,
-            ],
-        });
-
-    private async Task ListApprovalsAsync(HttpContext context)
+    private Task<ApiResult<Page<ApprovalItem>>> ListAsync(Query<ApprovalListQuery> query, ApiCaller caller, CancellationToken cancellationToken)
     {
-        var query = new QueryParameterReader(context);
-        var state = query.ReadText("state") ?? "open";
-        if (state is not ("open" or "decided" or "all")) query.Fail<string>("state", "must be one of open, decided, all");
-        var sessionId = query.GetInteger("session_id", null, 1, long.MaxValue) is { } id ? new SessionId(id) : (SessionId?)null;
-        var isBrief = ViewParameter.ReadIsBrief(query);
-        var (withSteps, allHosts) = (query.GetBoolean("steps", true), query.GetBoolean("all_hosts", !isBrief));
-        var (limit, cursor) = (query.Limit, query.Cursor);
-        if (!await query.ValidateOrWriteProblemAsync()) return;
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        await PaginationHelper.WritePageAsync(context, async () =>
-        {
-            var visible = await access.ListVisibleScopesAsync(actor, context.RequestAborted);
-            var filter = new ApprovalFilter(state, sessionId, withSteps) { VisibleScopes = visible, IncludesPrivateOutput = true };
-            var page = await reader.ListInboxAsync(actor.Tenant, filter, limit, cursor, context.RequestAborted);
-            var permissions = await access.LoadAsync(actor.Tenant, page.Items.Select(i => i.SessionId), context.RequestAborted);
-            var items = await Task.WhenAll(page.Items.Select(i => BuildCallerViewAsync(i, actor, permissions)));
-            return page with
-            {
-                Items =
-                [
-                    .. items.Select((item, index) => isBrief ? ToBrief(item, page.Items[index]) : item)
-                        .Select(i => !withSteps ? i with { Steps = [], Commands = [] } : allHosts ? i : TruncateHostLists(i)),
-                ],
-            };
-        });
+        var list = query.Value;
+        var isBrief = list.View == ViewParameter.Brief;
+        var filter = new ApprovalFilter(list.State, list.SessionId is { } id ? new SessionId(id) : null, list.Steps);
+        var detail = new ApprovalDetail(isBrief, list.Steps, list.AllHosts ?? !isBrief);
+        return PaginationHelper.ReadPageAsync(() => inbox.ListAsync(caller.Actor, filter, detail, list.Limit, list.Cursor, cancellationToken));
     }
+}
 
-    /// <summary>
-    /// Limits the hosts listed per step to keep the response small. Otherwise, every poll would return each host name twice (as a host and
-    /// as a lock target), and repeated steps would return their commands once per repetition.
-    /// </summary>
-    private static ApprovalItem TruncateHostLists(ApprovalItem item) => CollapseRepeatedSteps(item) with
-    {
-        Steps =
-        [
-            .. item.Steps.Select(s =>
-            {
-                if (s.Hosts.IsDefaultOrEmpty || s.Hosts.Length <= MaxHostsPerStep) return s;
-                var hostLockTargets = s.Hosts.Select(TargetLockNames.ForHost).ToHashSet(StringComparer.Ordinal);
-                return s with
-                {
-                    Hosts = s.Hosts[..MaxHostsPerStep],
-                    Logins = s.Logins.IsDefault ? default : s.Logins[..MaxHostsPerStep],
-                    HostCount = s.Hosts.Length,
-                    Targets = [.. s.Targets.Where(t => !hostLockTargets.Contains(t))],
-                };
-            }),
-        ],
-    };
+internal sealed record ApprovalListQuery : PageQuery
+{
+    [AllowedValues("open", "decided", "all"), Description("Filter by state (default: open)")]
+    public string State { get; init; } = "open";
 
-    /// <summary>Collapses repeated steps. A redacted item has no steps, so its step numbers are taken from the stored item.</summary>
-    private static ApprovalItem ToBrief(ApprovalItem item, ApprovalItem stored)
-    {
-        var collapsed = CollapseRepeatedSteps(stored);
-        return collapsed.StepCount is null ? item : item with
-        {
-            StepNumbers = collapsed.StepNumbers,
-            Commands = item.Commands.IsEmpty ? [] : collapsed.Commands,
-            StepCount = collapsed.StepCount,
-            Covers = CoveredSteps.FromStepNumbers(stored.StepNumbers),
-        };
-    }
+    [Range(1, long.MaxValue), Description("Filter by run ID")]
+    public long? SessionId { get; init; }
 
-    private static ApprovalItem CollapseRepeatedSteps(ApprovalItem item)
-    {
-        if (item.Steps.IsEmpty || item.Steps.Length == item.StepNumbers.Length) return item;
-        var shownSteps = item.Steps.Select(s => s.StepNumber).ToHashSet();
-        return item with
-        {
-            StepNumbers = [.. item.StepNumbers.Where(shownSteps.Contains)],
-            Commands = [.. item.Commands.Where((_, index) => shownSteps.Contains(item.StepNumbers[index]))],
-            StepCount = item.StepNumbers.Length,
-        };
-    }
+    [Description("Set to false to omit steps, commands and the output of earlier steps")]
+    public bool Steps { get; init; } = true;
 
-    private async Task<ApprovalItem> BuildCallerViewAsync(ApprovalItem item, Actor actor, RunPermissions permissions)
-    {
-        var hasPrivateOutput = item.Findings?.Steps.Any(step => step.IsPrivate) == true;
-        if (hasPrivateOutput && !await privacy.CanReadOutputAsync(actor, item.SessionId, CancellationToken.None))
-            item = PrivateOutput.Withhold(item);
-        var isOpen = item.State.IsOpen();
-        var ineligibleReason = await voteAuthorizer.GetVoteErrorCodeAsync(item, actor) ?? permissions.CheckApproval(actor, item.SessionId)?.Code;
-        var approvers = isOpen ? permissions.FilterApprovers(directory.GetSubjects(actor.Tenant), item.SessionId) : [];
-        if (isOpen && !await singlePerson.IsActiveAsync(actor.Tenant))
-            approvers = approvers.RemoveAll(person => users.HasInvitedAlone(actor.Tenant, person.Person, item.RequestedByOwner ?? item.RequestedBy));
-        var visible = accountLimits.CanViewEnvironment(actor, item.Environment)
-            ? item with { Steps = await shellState.DecryptStepsAsync(actor.Tenant, item.Steps) }
-            : OutOfScopeRedactor.RedactApproval(item);
-        if (ineligibleReason is null)
-            visible = await diffs.AddDiffsAsync(visible, actor, CancellationToken.None);
-        // A requester can confirm, but does not get a private diff before the colleague has agreed.
-        if (await pair.CanConfirmAsync(actor, item)) ineligibleReason = null;
-        return visible with
-        {
-            SecondsLeft = isOpen && item.ExpiresAt is { } expiresAt ? Math.Max(0, (long)(expiresAt - time.GetUtcNow()).TotalSeconds) : 0,
-            Eligible = ineligibleReason is null,
-            IneligibleReason = ineligibleReason,
-            RequesterProblem = isOpen
-                ? accountLimits.GetBlockedReason(actor.Tenant, item.RequestedBy)
-                    ?? removals.DescribeRemoval(actor.Tenant, item.RequestedBy, item.RequestedByOwner)
-                : null,
-            ReadOnlySuggestion = isOpen ? ReadDeclarationAdvisor.Advise(visible, policy.GetForTenant(actor.Tenant)) : null,
-            MayDecide = ApprovalEligibilityEvaluator.GetEligibleVoters(item, approvers),
-        };
-    }
+    [Description("Set to false to list at most 20 hosts per step. The total is returned in host_count")]
+    public bool? AllHosts { get; init; }
+
+    [AllowedValues(ViewParameter.Full, ViewParameter.Brief)]
+    [Description("Set to brief to list each repeated step once, even if steps is false, and change the default of all_hosts to false (default: full)")]
+    public string? View { get; init; }
 }

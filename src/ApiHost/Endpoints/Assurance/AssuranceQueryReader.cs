@@ -1,4 +1,4 @@
-using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Wire;
 
@@ -27,7 +27,7 @@ internal sealed class AssuranceQueryReader(HttpContext context) : TextFieldReade
     /// <summary>Throws if the query has a parameter that was not read. Call this after reading all parameters.</summary>
     public void ThrowIfUnknownParameters()
     {
-        if (QueryParameterReader.FindUnknownParameters(context.Request, KnownNames).FirstOrDefault() is (not null and var name, var problem))
+        if (CheckedQuery.FindUnknownParameters(context.Request, KnownNames).FirstOrDefault() is (not null and var name, var problem))
             Fail(name, problem);
     }
 

@@ -2,10 +2,10 @@ using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -38,14 +38,15 @@ internal sealed class AssuranceRequestHandler(IdempotentRequestExecutor idempote
     /// <summary>
     /// Maps an idempotent POST endpoint. The OpenAPI body schema is derived from the fields that <paramref name="binder"/> reads.
     /// </summary>
-    public IEndpointConventionBuilder MapPost(
-        IEndpointRouteBuilder routes, string pattern, string schemaName, AssuranceRequestBinder binder, RouteDoc doc) =>
-        routes.MapPost(pattern, context => HandleCommandAsync(context, binder),
-            doc with { UsesPlainErrors = true, SupportsIdempotencyKey = true, Body = CreateBodyDoc(schemaName, binder) });
+    public IEndpointConventionBuilder MapPost(IEndpointRouteBuilder routes, string pattern, string schemaName, AssuranceRequestBinder binder) =>
+        routes.MapPost(pattern, context => HandleCommandAsync(context, binder))
+            .WithPlainErrors()
+            .WithIdempotencyKey()
+            .AcceptsSchema(schemaName, () => BuildShape(binder));
 
-    /// <summary>Builds the OpenAPI body description by recording the fields that <paramref name="binder"/> reads.</summary>
-    public static RequestBodyDoc CreateBodyDoc(string schemaName, AssuranceRequestBinder binder) =>
-        new(schemaName, () => PublicFieldReader.BuildShape(fields => binder(new(fields, Actor.ForSystem(new("nobody")), "id", "", null))));
+    /// <summary>Describes a body by recording the fields that <paramref name="binder"/> reads.</summary>
+    public static ObjectShape BuildShape(AssuranceRequestBinder binder) =>
+        PublicFieldReader.BuildShape(fields => binder(new(fields, Actor.ForSystem(new("nobody")), "id", "", null)));
 
     /// <summary>
     /// Reads the body, screens it for secrets, executes the request, and writes the result or an error response (400, 404 or 422).
@@ -58,13 +59,13 @@ internal sealed class AssuranceRequestHandler(IdempotentRequestExecutor idempote
         if (body is null) return;
         try
         {
-            var secretError = SensitiveDataGuard.FindViolationInBody(body.Root);
+            var secretError = SensitiveDataGuard.FindViolationInBody(body.RootElement);
             if (secretError is not null) throw new ContractViolationException(secretError);
             var idempotency = ReadIdempotencyKey(context) is { } key
-                ? new IdempotencyMark(key, body.ComputeDigest(), $"{context.Request.Method} {context.Request.Path}")
+                ? new IdempotencyMark(key, RequestDigest.Compute(body.RootElement), $"{context.Request.Method} {context.Request.Path}")
                 : null;
             var request = new AssuranceRequestContext(
-                new(body.Root), actor, GetRouteId(context), RequestTrace.GetOrCreate(context).TraceId, idempotency);
+                new(body.RootElement), actor, GetRouteId(context), RequestTrace.GetOrCreate(context).TraceId, idempotency);
             var execute = binder(request);
             request.Fields.ThrowIfUnknownFields();
             await idempotentRequests.ExecuteOrReplayAsync(context, actor.Tenant, idempotency, checkStoreFirst: true, async _ =>
@@ -115,8 +116,8 @@ internal sealed class AssuranceRequestHandler(IdempotentRequestExecutor idempote
     }
 
     /// <summary>Reads the body as a JSON object. Returns null after writing a 413, 415 or 422 response.</summary>
-    public static ValueTask<JsonBody?> ReadBodyOrWriteErrorAsync(HttpContext context, bool optional) =>
-        RequestBodyReader.ReadJsonObjectAsync(context, optional, static (context, code, detail) =>
+    public static ValueTask<JsonDocument?> ReadBodyOrWriteErrorAsync(HttpContext context, bool optional) =>
+        RequestBodyReader.ReadJsonDocumentAsync(context, optional, static (context, code, detail) =>
             WriteErrorAsync(context, code == ApiError.MalformedBody ? StatusCodes.Status422UnprocessableEntity : code.Status, code, detail)
         );
 

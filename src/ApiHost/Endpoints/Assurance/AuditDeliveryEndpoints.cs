@@ -1,5 +1,5 @@
+using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
@@ -15,70 +15,43 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        handler.MapPost(routes, DrillEndpoints.BasePath + "/acknowledgements/audit-package", "AuditPackageRequest", BindExportAudit, new(
-            "Export an audit package of notifications and acknowledgements")
-        {
-            ResponseExample = AssuranceExamples.ExportedAuditPackage,
-            ErrorCodes = [ApiError.NotFound],
-            BodyExample = """{"owner":"payments"}""",
-        }).RequireAuthorization(AccessPolicies.Operator);
-        var group = routes.MapGroup(BasePath).RequireAuthorization(AccessPolicies.Read);
-        MapDeliveryEndpoints(group);
-        MapRetryWorkerEndpoints(group);
-    }
-
-    private void MapDeliveryEndpoints(IEndpointRouteBuilder group)
-    {
-        handler.MapPost(group, "", "AuditDeliveryRequest", BindDeliverAudit, new("Export an audit package and deliver it to connectors")
-        {
-            ResponseType = typeof(AuditDeliveryResponse),
-            ErrorCodes = [ApiError.NotFound],
-            BodyExample = """{"delivery_provider":"splunk","cadence":"hourly"}""",
-        }).RequireAuthorization(AccessPolicies.Operator);
-        handler.MapPost(group, "/retry-plan", "RetryPlanRequest", BindPlanRetries, new("Create a retry plan for failed deliveries")
-        {
-            ResponseType = typeof(RetryPlanResponse),
-            BodyExample = """{"retry_policy":{"max_retry_attempts":3}}""",
-        }).RequireAuthorization(AccessPolicies.Operator);
-        handler.MapPost(group, "/retry-plans/{id}/acknowledgements", "RetryAcknowledgementRequest", BindAcknowledgeRetry, new(
-            "Record a decision, such as acceptance or deferral, on a plan to retry failed deliveries. This request does not start the retries")
-        {
-            ResponseType = typeof(AcknowledgementResponse),
-            ErrorCodes = [ApiError.NotFound, ApiError.RetryPlanOutdated],
-            BodyExample = """{"provider":"splunk","acknowledged_by":"release-manager","acknowledgement_state":"accepted"}""",
-        }).RequireAuthorization(AccessPolicies.HumanOperator);
-    }
-
-    private void MapRetryWorkerEndpoints(IEndpointRouteBuilder group)
-    {
-        handler.MapPost(group, "/worker-run", "RetryWorkerRequest", BindRunRetryWorker, new(
-            "Run the worker that retries failed deliveries. By default, this is a dry run. Otherwise, only retries that have been accepted are performed")
-        {
-            ResponseType = typeof(RetryWorkerResponse),
-            BodyExample = """{"dry_run":true,"schedule":{"interval_minutes":30}}""",
-        }).RequireAuthorization(AccessPolicies.Operator);
-        group.MapGet(
-            "/worker-runs",
-            ListRetryWorkerRunsAsync,
-            new RouteDoc("List runs of the retry worker, newest first")
-            {
-                ResponseExample = AssuranceExamples.EvidenceList,
-                UsesPlainErrors = true,
-                QueryParameters = [new("dry_run", "Set to true to include only dry runs, or false to include only live runs",
-                    Schema: QueryParameterDoc.BooleanSchema), .. DrillEndpoints.PagingParameters],
-            }
-        );
-        group.MapGet(
-            "/worker-dashboard",
-            GetRetryWorkerDashboardAsync,
-            new RouteDoc("Get statistics for runs of the retry worker")
-            {
-                ResponseExample = AssuranceExamples.WorkerDashboard,
-                UsesPlainErrors = true,
-                QueryParameters = [new("dry_run", "Set to true to include only dry runs, or false to include only live runs",
-                    Schema: QueryParameterDoc.BooleanSchema), .. DrillEndpoints.PagingParameters],
-            }
-        );
+        handler.MapPost(routes, DrillEndpoints.BasePath + "/acknowledgements/audit-package", "AuditPackageRequest", BindExportAudit)
+            .WithSummary("Export an audit package of notifications and acknowledgements")
+            .WithRequestExample("""{"owner":"payments"}""")
+            .WithResponseExample(AssuranceExamples.ExportedAuditPackage)
+            .ProducesErrors(ApiError.NotFound)
+            .RequireAuthorization(AccessPolicies.Operator);
+        var group = routes.MapGroup(BasePath).WithPlainErrors().RequireAuthorization(AccessPolicies.Read);
+        handler.MapPost(group, "", "AuditDeliveryRequest", BindDeliverAudit)
+            .WithSummary("Export an audit package and deliver it to connectors")
+            .WithRequestExample("""{"delivery_provider":"splunk","cadence":"hourly"}""")
+            .ProducesJson<AuditDeliveryResponse>()
+            .ProducesErrors(ApiError.NotFound)
+            .RequireAuthorization(AccessPolicies.Operator);
+        handler.MapPost(group, "/retry-plan", "RetryPlanRequest", BindPlanRetries)
+            .WithSummary("Create a retry plan for failed deliveries")
+            .WithRequestExample("""{"retry_policy":{"max_retry_attempts":3}}""")
+            .ProducesJson<RetryPlanResponse>()
+            .RequireAuthorization(AccessPolicies.Operator);
+        handler.MapPost(group, "/retry-plans/{id}/acknowledgements", "RetryAcknowledgementRequest", BindAcknowledgeRetry)
+            .WithSummary("Record a decision, such as acceptance or deferral, on a plan to retry failed deliveries. This request does not start the retries")
+            .WithRequestExample("""{"provider":"splunk","acknowledged_by":"release-manager","acknowledgement_state":"accepted"}""")
+            .ProducesJson<AcknowledgementResponse>()
+            .ProducesErrors(ApiError.NotFound, ApiError.RetryPlanOutdated)
+            .RequireAuthorization(AccessPolicies.HumanOperator);
+        handler.MapPost(group, "/worker-run", "RetryWorkerRequest", BindRunRetryWorker)
+            .WithSummary("Run the worker that retries failed deliveries. By default, this is a dry run. Otherwise, only retries that have been accepted are performed")
+            .WithRequestExample("""{"dry_run":true,"schedule":{"interval_minutes":30}}""")
+            .ProducesJson<RetryWorkerResponse>()
+            .RequireAuthorization(AccessPolicies.Operator);
+        group.MapGet("/worker-runs", ListRetryWorkerRunsAsync)
+            .WithSummary("List runs of the retry worker, newest first")
+            .WithResponseExample(AssuranceExamples.EvidenceList)
+            .WithQuery<RetryWorkerRunQuery>(isChecked: false);
+        group.MapGet("/worker-dashboard", GetRetryWorkerDashboardAsync)
+            .WithSummary("Get statistics for runs of the retry worker")
+            .WithResponseExample(AssuranceExamples.WorkerDashboard)
+            .WithQuery<RetryWorkerRunQuery>(isChecked: false);
     }
 
     private Func<Task<AssuranceReply>> BindExportAudit(AssuranceRequestContext input)

@@ -1,5 +1,5 @@
+using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
@@ -20,101 +20,41 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup(BasePath).RequireAuthorization(AccessPolicies.Read);
-        MapEvidenceEndpoints(group);
-        MapScheduleEndpoints(group);
-        MapNotificationEndpoints(group);
-    }
+        var group = routes.MapGroup(BasePath).WithPlainErrors().RequireAuthorization(AccessPolicies.Read);
+        group.MapGet("", ListEvidenceAsync)
+            .WithSummary("List records of rollback drills and audit package deliveries, newest first")
+            .WithResponseExample(AssuranceExamples.EvidenceList)
+            .WithQuery<DrillRecordQuery>(isChecked: false);
+        group.MapGet("/dashboard", GetDashboardAsync)
+            .WithSummary("Get statistics for rollback drill notifications")
+            .WithResponseExample(AssuranceExamples.Dashboard);
+        group.MapGet("/schedules/{id}", GetScheduleAsync)
+            .WithSummary("Get a drill schedule and its status")
+            .ProducesJson<DrillScheduleView>()
+            .ProducesErrors(ApiError.NotFound);
 
-    private void MapEvidenceEndpoints(IEndpointRouteBuilder group)
-    {
-        group.MapGet(
-            "",
-            ListEvidenceAsync,
-            new RouteDoc("List records of rollback drills and audit package deliveries, newest first")
-            {
-                ResponseExample = AssuranceExamples.EvidenceList,
-                UsesPlainErrors = true,
-                QueryParameters =
-                [
-                    new("schedule_id", "Filter by drill schedule ID"),
-                    new("provider", "Filter by notification provider, such as slack"),
-                    new("metadata_kind", "Filter by record type"),
-                    new("acknowledgement_state", "Filter by acknowledgement state"),
-                    new("connector_delivery_source", "Filter deliveries by the operation that triggered them"),
-                    new("delivery_success", "Filter deliveries by whether they succeeded", Schema: QueryParameterDoc.BooleanSchema),
-                    new("alert_level", "Filter by alert level"),
-                    new("audit_id", "Filter by audit package ID"),
-                    new("delivery_id", "Filter by the ID of an audit package delivery"),
-                    new("cadence", "Filter by schedule frequency"),
-                    .. PagingParameters,
-                ],
-            }
-        );
-        group.MapGet(
-            "/dashboard",
-            GetDashboardAsync,
-            new RouteDoc("Get statistics for rollback drill notifications") { ResponseExample = AssuranceExamples.Dashboard, UsesPlainErrors = true }
-        );
+        var changes = group.MapGroup("").RequireAuthorization(AccessPolicies.Operator);
+        changes.MapPut("/schedules/{id}", context => handler.HandleCommandAsync(context, BindPutSchedule))
+            .WithSummary("Create or update a drill schedule")
+            .AcceptsSchema("DrillScheduleRequest", () => AssuranceRequestHandler.BuildShape(BindPutSchedule))
+            .WithRequestExample(ScheduleExample)
+            .ProducesJson<DrillScheduleView>();
+        handler.MapPost(changes, "/deliver", "DrillNotificationRequest", BindDeliverNotifications)
+            .WithSummary("Send notifications for a drill schedule")
+            .WithRequestExample("""{"schedule_id":"payments","provider":"all","retries":2}""")
+            .ProducesJson<DrillNotificationResponse>()
+            .ProducesErrors(ApiError.NotFound);
+        handler.MapPost(changes, "/{id}/acknowledgements", "AcknowledgementRequest", BindAcknowledgeNotification)
+            .WithSummary("Acknowledge a drill notification")
+            .WithRequestExample("""{"provider":"slack","acknowledged_by":"release-manager"}""")
+            .ProducesJson<AcknowledgementResponse>()
+            .ProducesErrors(ApiError.NotFound);
+        handler.MapPost(changes, "/acknowledgements/bulk", "AcknowledgementsRequest", BindBulkAcknowledge)
+            .WithSummary("Acknowledge multiple drill notifications in one transaction")
+            .WithRequestExample("""{"acknowledged_by":"release-manager","routes":[{"schedule_id":"payments","provider":"slack"}]}""")
+            .WithResponseExample(AssuranceExamples.BulkAcknowledgement)
+            .ProducesErrors(ApiError.NotFound);
     }
-
-    private void MapScheduleEndpoints(IEndpointRouteBuilder group)
-    {
-        group.MapGet(
-            "/schedules/{id}",
-            GetScheduleAsync,
-            new RouteDoc("Get a drill schedule and its status")
-            {
-                ResponseType = typeof(DrillScheduleView),
-                UsesPlainErrors = true,
-                ErrorCodes = [ApiError.NotFound],
-            }
-        );
-        group
-            .MapPut(
-                "/schedules/{id}",
-                context => handler.HandleCommandAsync(context, BindPutSchedule),
-                new RouteDoc("Create or update a drill schedule")
-                {
-                    ResponseType = typeof(DrillScheduleView),
-                    UsesPlainErrors = true,
-                    Body = AssuranceRequestHandler.CreateBodyDoc("DrillScheduleRequest", BindPutSchedule),
-                    BodyExample = ScheduleExample,
-                }
-            )
-            .RequireAuthorization(AccessPolicies.Operator);
-    }
-
-    private void MapNotificationEndpoints(IEndpointRouteBuilder group)
-    {
-        handler.MapPost(group, "/deliver", "DrillNotificationRequest", BindDeliverNotifications, new("Send notifications for a drill schedule")
-        {
-            ResponseType = typeof(DrillNotificationResponse),
-            ErrorCodes = [ApiError.NotFound],
-            BodyExample = """{"schedule_id":"payments","provider":"all","retries":2}""",
-        }).RequireAuthorization(AccessPolicies.Operator);
-        handler.MapPost(group, "/{id}/acknowledgements", "AcknowledgementRequest", BindAcknowledgeNotification,
-            new("Acknowledge a drill notification")
-            {
-                ResponseType = typeof(AcknowledgementResponse),
-                ErrorCodes = [ApiError.NotFound],
-                BodyExample = """{"provider":"slack","acknowledged_by":"release-manager"}""",
-            }).RequireAuthorization(AccessPolicies.Operator);
-        handler.MapPost(group, "/acknowledgements/bulk", "AcknowledgementsRequest", BindBulkAcknowledge, new(
-            "Acknowledge multiple drill notifications in one transaction")
-        {
-            ResponseExample = AssuranceExamples.BulkAcknowledgement,
-            ErrorCodes = [ApiError.NotFound],
-            BodyExample = """{"acknowledged_by":"release-manager","routes":[{"schedule_id":"payments","provider":"slack"}]}""",
-        }).RequireAuthorization(AccessPolicies.Operator);
-    }
-
-    /// <summary>The paging parameters that all assurance list endpoints accept.</summary>
-    public static readonly ImmutableArray<QueryParameterDoc> PagingParameters =
-    [
-        new("limit", "Page size, from 1 to 500 (default: 50)", Schema: QueryParameterDoc.IntegerSchema),
-        new("offset", "Number of items to skip", Schema: QueryParameterDoc.IntegerSchema),
-    ];
 
     private Task ListEvidenceAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (query, tenant) =>
         {

@@ -1,12 +1,12 @@
+using System.Net.Mime;
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
+using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Queries;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
@@ -32,118 +32,76 @@ internal sealed class HandoffEndpoints(IGrainFactory grains, IAssuranceReader re
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/handoffs").RequireAuthorization(AccessPolicies.Read);
-        group.MapGet(
-            "",
-            ListHandoffsAsync,
-            new RouteDoc("List active worker handoffs (sets of recurring checks), newest first")
-            { ResponseExample = $$"""{"items":[{{ResponseExample}}],"next_cursor":null}""", QueryParameters = QueryParameterDoc.PagingParameters }
-        );
-        group.MapGet("/{id}", GetHandoffAsync, new RouteDoc("Get a worker handoff and its recurring checks")
-        { ResponseExample = ResponseExample, ErrorCodes = [ApiError.NotFound] });
-        group
-            .MapPost(
-                "",
-                AcceptWorkerHandoffAsync,
-                new RouteDoc("Create a worker handoff, which is a set of recurring checks. At each interval, Cavra checks each target "
-                    + "by running the runbook rb-check-TARGET")
-                {
-                    Status = 201,
-                    ResponseExample = ResponseExample,
-                    Body = SaasContractEndpoints.CreateBodyDoc("HandoffRequest", static fields =>
-                    {
-                        SaasHandoffRequest.FromFields(fields, "");
-                        ReadIntervalMinutes(fields, 60);
-                    }),
-                    BodyExample =
-                        """{"tenant_id":"tenant-demo","worker_mode":"live","deployment_environment":"dev","worker_targets":["billing_monitoring"],"interval_minutes":60}""",
-                    SupportsIdempotencyKey = true,
-                }
-            )
+        group.MapGet("", ListAsync)
+            .WithSummary("List active worker handoffs (sets of recurring checks), newest first")
+            .WithResponseExample($$"""{"items":[{{ResponseExample}}],"next_cursor":null}""");
+        group.MapGet("/{id}", GetAsync)
+            .WithSummary("Get a worker handoff and its recurring checks")
+            .WithResponseExample(ResponseExample)
+            .ProducesErrors(ApiError.NotFound);
+        group.MapPost("", AcceptAsync)
+            .WithSummary("Create a worker handoff, which is a set of recurring checks. At each interval, Cavra checks each target "
+                + "by running the runbook rb-check-TARGET")
+            .WithStatus(StatusCodes.Status201Created)
+            .AcceptsSchema("HandoffRequest", () => SaasRequestParser.BuildBodyShape(fields =>
+            {
+                SaasHandoffRequest.FromFields(fields, "");
+                ReadIntervalMinutes(fields, 60);
+            }))
+            .WithRequestExample(
+                """{"tenant_id":"tenant-demo","worker_mode":"live","deployment_environment":"dev","worker_targets":["billing_monitoring"],"interval_minutes":60}""")
+            .WithResponseExample(ResponseExample)
+            .WithIdempotencyKey()
             .RequireAuthorization(AccessPolicies.HumanOperator);
-        group
-            .MapDelete("/{id}", EndHandoffAsync, new RouteDoc("End a worker handoff and stop its recurring checks")
-            { ResponseExample = ResponseExample, ErrorCodes = [ApiError.NotFound] })
+        group.MapDelete("/{id}", EndAsync)
+            .WithSummary("End a worker handoff and stop its recurring checks")
+            .WithResponseExample(ResponseExample)
+            .ProducesErrors(ApiError.NotFound)
             .RequireAuthorization(AccessPolicies.Operator);
     }
 
-    private async Task ListHandoffsAsync(HttpContext context)
+    private async Task<IResult> ListAsync(Query<PageQuery> query, ApiCaller caller, CancellationToken cancellationToken)
     {
-        var query = new QueryParameterReader(context);
-        var (limit, cursor) = (query.Limit, query.Cursor);
-        if (!await query.ValidateOrWriteProblemAsync()) return;
-        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        Page<string> page;
-        try
-        {
-            page = await reader.ListActiveStatesAsync(tenant, "handoff", limit, cursor, context.RequestAborted);
-        }
-        catch (BadCursorException)
-        {
-            await ProblemResponseWriter.WriteValidationErrorAsync(context, "cursor", "is not a valid cursor for this list");
-            return;
-        }
+        var stored = await PaginationHelper.ReadPageAsync(
+            () => reader.ListActiveStatesAsync(caller.Tenant, "handoff", query.Value.Limit, query.Value.Cursor, cancellationToken));
+        if (stored.Body is not { } page) return stored;
 
         // The stored rows supply the handoff IDs. The current status of the checks comes from the grains.
-        var views = await Task.WhenAll(
-            page.Items.Select(row => GetHandoffGrain(tenant, JsonNode.Parse(row)!["handoff_id"]!.GetValue<string>()).GetHandoffAsync()));
-        var response =
-            new JsonObject { ["items"] = new JsonArray([.. views.Select(v => JsonNode.Parse(v.Json!))]), ["next_cursor"] = page.NextCursor };
-        await ApiResponseWriter.WriteBytesAsync(
-            context, StatusCodes.Status200OK, "application/json", Encoding.UTF8.GetBytes(AssuranceJsonSerializer.Serialize(response)));
+        var ids = page.Items.Select(row => JsonNode.Parse(row)!["handoff_id"]!.GetValue<string>());
+        var views = await Task.WhenAll(ids.Select(id => GetHandoffGrain(caller.Tenant, id).GetHandoffAsync()));
+        var items = new JsonArray([.. views.Select(view => JsonNode.Parse(view.Json!))]);
+        var response = new JsonObject { ["items"] = items, ["next_cursor"] = page.NextCursor };
+        return TypedResults.Text(AssuranceJsonSerializer.Serialize(response), MediaTypeNames.Application.Json);
     }
 
-    private async Task GetHandoffAsync(HttpContext context) =>
-        await WriteReplyAsync(context, await GetHandoffGrain(
-            AuthenticatedCaller.FromContext(context).Actor.Tenant, AssuranceRequestHandler.GetRouteId(context)).GetHandoffAsync());
+    private async Task<IResult> GetAsync(ApiCaller caller, HttpContext context) =>
+        ToResult(await GetHandoffGrain(caller.Tenant, AssuranceRequestHandler.GetRouteId(context)).GetHandoffAsync());
 
-    private async Task EndHandoffAsync(HttpContext context)
+    private async Task<IResult> EndAsync(ApiCaller caller, HttpContext context) =>
+        ToResult(await GetHandoffGrain(caller.Tenant, AssuranceRequestHandler.GetRouteId(context)).EndHandoffAsync(caller.Actor, caller.TraceId));
+
+    private async Task<IResult> AcceptAsync(JsonElement body, ApiCaller caller, HttpContext context)
     {
-        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
-        await WriteReplyAsync(context, await GetHandoffGrain(actor.Tenant, AssuranceRequestHandler.GetRouteId(context))
-            .EndHandoffAsync(actor, RequestTrace.GetOrCreate(context).TraceId));
-    }
-
-    private async Task AcceptWorkerHandoffAsync(HttpContext context)
-    {
-        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var key = IdempotencyKeyReader.ReadFromRequest(context, body);
-        // Mark all fields as known here. The SaaS contract parser rejects unknown fields later.
-        foreach (var field in body.Root.EnumerateObject()) body.MarkAsKnown(field.Name);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        if (ParseHandoff(body, actor.Tenant, out var problem) is not { } handoff)
+        if (ParseHandoff(body, caller.Tenant, out var problem) is not { } handoff)
+            return FieldErrors.Refuse(problem!.Field, problem.Problem).ToResult();
+        return await idempotentRequests.ExecuteAsync<JsonNode>(context, async () =>
         {
-            await ProblemResponseWriter.WriteValidationErrorAsync(context, problem!.Field, problem.Problem);
-            return;
-        }
-
-        var idempotency = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), "POST /api/v1/handoffs");
-        await idempotentRequests.ExecuteOrReplayAsync(context, actor.Tenant, idempotency, checkStoreFirst: true, async _ =>
-        {
-            var id = IdempotentIdGenerator.GenerateId("handoff-", actor.Tenant, idempotency);
-            var reply = await GetHandoffGrain(actor.Tenant, id).StartHandoffAsync(actor, handoff, RequestTrace.GetOrCreate(context).TraceId);
-            if (reply.Refusal is { } refusal)
-            {
-                await ProblemResponseWriter.WriteAsync(context, refusal);
-                return true;
-            }
-
+            var id = IdempotentIdGenerator.GenerateId("handoff-", caller.Tenant, caller.Idempotency);
+            var reply = await GetHandoffGrain(caller.Tenant, id).StartHandoffAsync(caller.Actor, handoff, caller.TraceId);
+            if (reply.Refusal is { } refusal) return refusal;
             context.Response.Headers.Location = "/api/v1/handoffs/" + id;
-            await idempotentRequests.StoreAndWriteResponseAsync(
-                context, actor.Tenant, idempotency, StatusCodes.Status201Created, Encoding.UTF8.GetBytes(reply.Json!));
-            return true;
+            return JsonNode.Parse(reply.Json!)!;
         });
     }
 
-    private static AcceptHandoff? ParseHandoff(JsonBody body, TenantId tenant, out ContractViolationException? violation)
+    private static AcceptHandoff? ParseHandoff(JsonElement body, TenantId tenant, out ContractViolationException? violation)
     {
         violation = null;
         try
         {
-            if (SensitiveDataGuard.FindViolationInBody(body.Root, "tenant_id", "requested_by") is { } secretError)
+            if (SensitiveDataGuard.FindViolationInBody(body, "tenant_id", "requested_by") is { } secretError)
                 throw new ContractViolationException(secretError);
-            var fields = SaasRequestParser.ParseHandoffFields(body.Root);
+            var fields = SaasRequestParser.ParseHandoffFields(body);
             var handoff = SaasHandoffRequest.FromFields(fields, tenant.Value);
             if (!HandoffEvaluator.Modes.Contains(handoff.WorkerMode))
                 throw fields.CreateViolation("worker_mode", "must be one of: " + string.Join(", ", HandoffEvaluator.Modes));
@@ -189,11 +147,11 @@ internal sealed class HandoffEndpoints(IGrainFactory grains, IAssuranceReader re
                 $"must be one of: {string.Join(", ", MinutesByCadence.Keys.Order(StringComparer.Ordinal))} (or set interval_minutes instead)");
     }
 
-    private static Task WriteReplyAsync(HttpContext context, AssuranceReply reply) => reply switch
+    private static IResult ToResult(AssuranceReply reply) => reply switch
     {
-        { Refusal: { } refusal } => ProblemResponseWriter.WriteAsync(context, refusal),
-        { Json: { } json } => ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, "application/json", Encoding.UTF8.GetBytes(json)),
-        _ => ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The handoff was not found."),
+        { Refusal: { } refusal } => refusal.ToResult(),
+        { Json: { } json } => TypedResults.Text(json, MediaTypeNames.Application.Json),
+        _ => Refusal.Create(ApiError.NotFound, "The handoff was not found.").ToResult(),
     };
 
     private IHandoff GetHandoffGrain(TenantId tenant, string id) => grains.GetGrain<IHandoff>(AssuranceGrainKey.Create(tenant, id));

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
@@ -11,8 +11,6 @@ namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranceReader reader, AssuranceRequestHandler handler, TimeProvider time)
 {
     private const int MaxMinutes = 525_600;
-    private const string ExpectedIntervalDescription = "Expected interval between worker runs, in minutes (default: 30)";
-    private const string StaleAgeDescription = "Number of minutes after which a retry plan is considered stale (default: 120)";
     private static readonly string[] HealthEvidenceKinds =
     [
         AssuranceNames.GetMetadataKind(AssuranceNames.HealthAlertPlan),
@@ -22,63 +20,29 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        QueryParameterDoc[] thresholds =
-        [
-            new("expected_interval_minutes", ExpectedIntervalDescription, Schema: QueryParameterDoc.IntegerSchema),
-            new("stale_metadata_minutes", StaleAgeDescription, Schema: QueryParameterDoc.IntegerSchema),
-        ];
-        var group = routes.MapGroup(AuditDeliveryEndpoints.BasePath).RequireAuthorization(AccessPolicies.Read);
-        group.MapGet(
-            "/worker-health",
-            GetHealthAsync,
-            new RouteDoc("Get the current health of the retry worker")
-            {
-                ResponseType = typeof(WorkerHealth),
-                UsesPlainErrors = true,
-                QueryParameters = [.. thresholds],
-            }
-        );
-        MapAlertEndpoints(group);
-    }
-
-    private void MapAlertEndpoints(IEndpointRouteBuilder group)
-    {
-        group.MapGet(
-            "/worker-health-alerts",
-            ListHealthAlertsAsync,
-            new RouteDoc("List health alerts for the retry worker, with their deliveries and acknowledgements, newest first")
-            {
-                ResponseExample = AssuranceExamples.EvidenceList,
-                UsesPlainErrors = true,
-                QueryParameters =
-                [
-                    new("health_id", "Filter by health report ID"),
-                    new("provider", "Filter by notification provider, such as slack"),
-                    new("metadata_kind", "Filter by record type"),
-                    new("acknowledgement_state", "Filter by acknowledgement state"),
-                    new("suppressed", "Filter alerts by whether the notification was suppressed", Schema: QueryParameterDoc.BooleanSchema),
-                    .. DrillEndpoints.PagingParameters,
-                ],
-            }
-        );
-        group.MapGet(
-            "/worker-health-alert-dashboard",
-            GetHealthAlertDashboardAsync,
-            new RouteDoc("Get statistics for alerts about the health of the retry worker") { ResponseExample = AssuranceExamples.Dashboard, UsesPlainErrors = true }
-        );
-        handler.MapPost(group, "/worker-health-alerts/deliver", "HealthAlertRequest", BindDeliverHealthAlert, new(
-            "Send an alert about the health of the retry worker to notification connectors. Nothing is sent if the worker is healthy or the alert is a duplicate")
-        {
-            ResponseType = typeof(HealthAlertResponse),
-            BodyExample = """{"provider":"all","suppression_window_minutes":60}""",
-        }).RequireAuthorization(AccessPolicies.Operator);
-        handler.MapPost(group, "/worker-health-alerts/{id}/acknowledgements", "HealthAcknowledgementRequest", BindAcknowledgeHealthAlert, new(
-            "Acknowledge an alert about the health of the retry worker")
-        {
-            ResponseType = typeof(AcknowledgementResponse),
-            ErrorCodes = [ApiError.NotFound],
-            BodyExample = """{"provider":"slack","acknowledged_by":"release-manager"}""",
-        }).RequireAuthorization(AccessPolicies.Operator);
+        var group = routes.MapGroup(AuditDeliveryEndpoints.BasePath).WithPlainErrors().RequireAuthorization(AccessPolicies.Read);
+        group.MapGet("/worker-health", GetHealthAsync)
+            .WithSummary("Get the current health of the retry worker")
+            .ProducesJson<WorkerHealth>()
+            .WithQuery<HealthQuery>(isChecked: false);
+        group.MapGet("/worker-health-alerts", ListHealthAlertsAsync)
+            .WithSummary("List health alerts for the retry worker, with their deliveries and acknowledgements, newest first")
+            .WithResponseExample(AssuranceExamples.EvidenceList)
+            .WithQuery<HealthAlertQuery>(isChecked: false);
+        group.MapGet("/worker-health-alert-dashboard", GetHealthAlertDashboardAsync)
+            .WithSummary("Get statistics for alerts about the health of the retry worker")
+            .WithResponseExample(AssuranceExamples.Dashboard);
+        handler.MapPost(group, "/worker-health-alerts/deliver", "HealthAlertRequest", BindDeliverHealthAlert)
+            .WithSummary("Send an alert about the health of the retry worker to notification connectors. Nothing is sent if the worker is healthy or the alert is a duplicate")
+            .WithRequestExample("""{"provider":"all","suppression_window_minutes":60}""")
+            .ProducesJson<HealthAlertResponse>()
+            .RequireAuthorization(AccessPolicies.Operator);
+        handler.MapPost(group, "/worker-health-alerts/{id}/acknowledgements", "HealthAcknowledgementRequest", BindAcknowledgeHealthAlert)
+            .WithSummary("Acknowledge an alert about the health of the retry worker")
+            .WithRequestExample("""{"provider":"slack","acknowledged_by":"release-manager"}""")
+            .ProducesJson<AcknowledgementResponse>()
+            .ProducesErrors(ApiError.NotFound)
+            .RequireAuthorization(AccessPolicies.Operator);
     }
 
     private Task GetHealthAsync(HttpContext context) =>
@@ -143,8 +107,8 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
             request.DeriveResourceId("gordackhealthalert-"),
             AssuranceFieldParser.ReadDeliveryOptions(fields),
             new(
-                fields.Integer("expected_interval_minutes", ExpectedIntervalDescription, 30, 1, MaxMinutes),
-                fields.Integer("stale_metadata_minutes", StaleAgeDescription, 120, 1, MaxMinutes)),
+                fields.Integer("expected_interval_minutes", HealthQuery.IntervalDescription, 30, 1, MaxMinutes),
+                fields.Integer("stale_metadata_minutes", HealthQuery.StaleAgeDescription, 120, 1, MaxMinutes)),
             fields.Integer(
                 "suppression_window_minutes", "Period in minutes during which duplicate alerts are suppressed (default: 60)", 60, 1, MaxMinutes),
             fields.Flag("force", "Send the alert even if it would be suppressed") ?? false,

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Subjects;
 
@@ -13,82 +16,70 @@ namespace Cavra.Actors.ApiHost.Endpoints.Audit;
 internal sealed class AuditLogEndpoints(
     IAuditSearch auditSearch, ServiceAccountAuthorizer accounts, IPersonNames names, AuditRunDescriber runs)
 {
-    private static readonly ImmutableArray<QueryParameterDoc> FilterParameters =
-    [
-        new("text", "Search all fields for this text (case-insensitive), and the commands and targets of runs for its words"),
-        new("actor", "Filter by actor. The actor, action and target filters accept a trailing * as a wildcard"),
-        new("action", "Filter by action, such as session.create or session.*"),
-        new("object", "Filter by the resource that was acted on, such as session:12"),
-        new("outcome", "Filter by outcome: 'ok' (succeeded) or 'refused' (any other outcome)", Schema: QueryParameterDoc.CreateEnumSchema("ok, refused")),
-        new("since", "Include only entries at or after this time"),
-        new("until", "Include only entries before this time"),
-    ];
-
     private readonly NamedAuditSearch _search = new(auditSearch, names);
 
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/audit").RequireAuthorization(AccessPolicies.Auditor);
-        group.MapGet(
-            "",
-            ListAuditEntriesAsync,
-            new RouteDoc("List audit log entries, newest first. A page can be short or empty even when more pages follow")
-            {
-                ResponseType = typeof(Page<AuditEntry>),
-                QueryParameters = [.. FilterParameters, .. QueryParameterDoc.PagingParameters],
-            }
-        );
-        group.MapGet(
-            "/csv",
-            ExportCsvAsync,
-            new RouteDoc($"Export up to {AuditCsvExporter.MaxRows:N0} audit log entries as CSV")
-            {
-                ResponseMediaType = "text/csv",
-                QueryParameters = FilterParameters
-            }
-        );
+        group.MapGet("", ListAsync).WithSummary("List audit log entries, newest first. A page can be short or empty even when more pages follow");
+        group.MapGet("/csv", ExportAsync)
+            .WithSummary($"Export up to {AuditCsvExporter.MaxRows:N0} audit log entries as CSV")
+            .ProducesContent("text/csv");
     }
 
-    private async Task ListAuditEntriesAsync(HttpContext context)
-    {
-        var query = new QueryParameterReader(context);
-        var filter = ReadFilter(query) with { SearchesRuns = CanReadAllRuns(context) };
-        var (limit, cursor) = (query.Limit, query.Cursor);
-        if (!await query.ValidateOrWriteProblemAsync()) return;
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        await PaginationHelper.WritePageAsync(context, async () =>
+    private Task<ApiResult<Page<AuditEntry>>> ListAsync(Query<AuditListQuery> query, ApiCaller caller, CancellationToken cancellationToken) =>
+        PaginationHelper.ReadPageAsync(async () =>
         {
-            var page = await _search.SearchAsync(actor.Tenant, filter, limit, cursor, context.RequestAborted);
-            return page with { Items = await runs.AddRunsAsync(actor, page.Items, context.RequestAborted) };
+            var filter = ToFilter(query.Value, caller.Actor);
+            var page = await _search.SearchAsync(caller.Tenant, filter, query.Value.Limit, query.Value.Cursor, cancellationToken);
+            return page with { Items = await runs.AddRunsAsync(caller.Actor, page.Items, cancellationToken) };
         });
-    }
 
-    private async Task ExportCsvAsync(HttpContext context)
-    {
-        var query = new QueryParameterReader(context);
-        var filter = ReadFilter(query) with { SearchesRuns = CanReadAllRuns(context) };
-        if (await query.ValidateOrWriteProblemAsync()) await AuditCsvExporter.WriteCsvAsync(context, _search, filter);
-    }
+    private Task ExportAsync(Query<AuditFilterQuery> query, ApiCaller caller, HttpContext context) =>
+        AuditCsvExporter.WriteCsvAsync(context, _search, ToFilter(query.Value, caller.Actor));
 
-    private bool CanReadAllRuns(HttpContext context)
+    private AuditFilter ToFilter(AuditFilterQuery query, Actor actor) => new()
     {
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        return accounts.ListReadableEnvironments(actor) is null && !RunAuthorizer.CanHideRuns(actor);
-    }
+        Text = query.Text,
+        Actor = query.Actor,
+        Action = query.Action,
+        Object = query.Object,
+        Refused = query.Outcome is null ? null : query.Outcome == "refused",
+        Since = query.Since,
+        Until = query.Until,
+        SearchesRuns = accounts.ListReadableEnvironments(actor) is null && !RunAuthorizer.CanHideRuns(actor),
+    };
+}
 
-    private static AuditFilter ReadFilter(QueryParameterReader query)
-    {
-        var outcome = query.ReadText("outcome");
-        if (outcome is not (null or "ok" or "refused")) query.Fail<string>("outcome", "must be 'ok' or 'refused'");
-        return new()
-        {
-            Text = query.ReadText("text"),
-            Actor = query.ReadText("actor"),
-            Action = query.ReadText("action"),
-            Object = query.ReadText("object"),
-            Refused = outcome is null ? null : outcome == "refused",
-            Since = query.GetTimestamp("since"),
-            Until = query.GetTimestamp("until"),
-        };
-    }
+internal record AuditFilterQuery : IApiRequest
+{
+    [Description("Search all fields for this text (case-insensitive), and the commands and targets of runs for its words")]
+    public string? Text { get; init; }
+
+    [Description("Filter by actor. The actor, action and target filters accept a trailing * as a wildcard")]
+    public string? Actor { get; init; }
+
+    [Description("Filter by action, such as session.create or session.*")]
+    public string? Action { get; init; }
+
+    [Description("Filter by the resource that was acted on, such as session:12")]
+    public string? Object { get; init; }
+
+    [AllowedValues("ok", "refused"), Description("Filter by outcome: 'ok' (succeeded) or 'refused' (any other outcome)")]
+    public string? Outcome { get; init; }
+
+    [Description("Include only entries at or after this time")]
+    public DateTimeOffset? Since { get; init; }
+
+    [Description("Include only entries before this time")]
+    public DateTimeOffset? Until { get; init; }
+}
+
+internal sealed record AuditListQuery : AuditFilterQuery
+{
+    [Range(1, 200), Description("Page size (default: 50)")]
+    public int Limit { get; init; } = PageQuery.DefaultLimit;
+
+    [Description("The next_cursor value from the previous page")]
+    public string? Cursor { get; init; }
 }

@@ -1,6 +1,5 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Domain.Accounts;
@@ -11,29 +10,23 @@ namespace Cavra.Actors.ApiHost.Endpoints.BreakGlass;
 /// <summary>Lets root on the server sign a person in without the identity provider.</summary>
 internal sealed class EmergencyLoginEndpoints(RootKey rootKey, EmergencyLoginIssuer issuer, DeniedRequestAuditor audit)
 {
-    public void Map(IEndpointRouteBuilder routes) => routes.MapTypedPost(
-        "/api/v1/emergency-logins",
-        IssueAsync,
-        new RouteDoc("Issue an emergency login as root. The bearer token is root_key from this server's dev.json")
-        {
-            Body = new("EmergencyLoginRequest", static body => ReadOrder(body)),
-            BodyExample = """{"person":"olga","reason":"the identity provider is down"}""",
-            ErrorCodes = [ApiError.Unauthorized, ApiError.Forbidden, ApiError.NotFound],
-        }).AllowAnonymous();
+    public void Map(IEndpointRouteBuilder routes) => routes.MapPost("/api/v1/emergency-logins", IssueAsync)
+        .WithSummary("Issue an emergency login as root. The bearer token is root_key from this server's dev.json")
+        .WithRequestExample("""{"person":"olga","reason":"the identity provider is down"}""")
+        .ProducesErrors(ApiError.Unauthorized, ApiError.Forbidden, ApiError.NotFound)
+        .WithGuard(CheckRootKey)
+        .AllowAnonymous();
 
-    private async Task<ApiResult<EmergencyLoginAnswer>> IssueAsync(HttpContext context)
+    private Refusal? CheckRootKey(HttpContext context)
     {
-        if (!rootKey.IsPresentedBy(context.Request))
-        {
-            audit.RecordUnauthenticated(context);
-            return Refusal.Create(ApiError.Unauthorized, "Only root on this server can issue an emergency login.");
-        }
+        if (rootKey.IsPresentedBy(context.Request)) return null;
+        audit.RecordUnauthenticated(context);
+        return Refusal.Create(ApiError.Unauthorized, "Only root on this server can issue an emergency login.");
+    }
 
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return ApiResult<EmergencyLoginAnswer>.ProblemWritten;
-        var order = ReadOrder(body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return ApiResult<EmergencyLoginAnswer>.ProblemWritten;
-
+    private async Task<ApiResult<EmergencyLoginAnswer>> IssueAsync(EmergencyLoginRequest request, HttpContext context)
+    {
+        var order = new EmergencyLoginOrder(request.Person, request.Tenant, request.Reason, request.Hours);
         var token = EmergencyTokenValidator.GenerateToken();
         var result = await issuer.IssueAsync(
             order, AccountTokenFormat.ComputeHash(token), AuthenticatedCaller.GetClientIpAddress(context), RequestTrace.GetOrCreate(context).TraceId);
@@ -41,12 +34,6 @@ internal sealed class EmergencyLoginEndpoints(RootKey rootKey, EmergencyLoginIss
         context.Response.Headers.CacheControl = "no-store";
         return new EmergencyLoginAnswer(token, result.Item!);
     }
-
-    private static EmergencyLoginOrder ReadOrder(JsonBody body) => new(
-        body.ReadName("person", "The person's subject", 200, required: true) ?? "",
-        body.ReadName("tenant", "The person's tenant, if several have this subject", 200),
-        body.ReadMaskedString("reason", "The reason", 2000, required: true) ?? "",
-        body.ReadInt32("hours", "Duration in hours (default: 1)", 1, 4) ?? 1);
 }
 
 /// <summary>A new emergency login. The secret is shown only once.</summary>

@@ -1,8 +1,9 @@
+using System.ComponentModel;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
@@ -24,21 +25,14 @@ internal sealed class ChangeStreamEndpoints(
 
     private readonly Dictionary<(TenantId, string), int> _openStreamCounts = [];
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGroup("/api/v1/events").RequireAuthorization(AccessPolicies.Read).MapGet(
-        "",
-        StreamChangesAsync,
-        new RouteDoc("Stream the tenant's changes as server-sent events. Each event identifies the objects that a client needs to reload")
-        {
-            ResponseMediaType = MediaType,
-            QueryParameters = [new("last_event_id",
-                "Resume after this event ID, for clients that cannot send the Last-Event-ID header", Schema: QueryParameterDoc.IntegerSchema)],
-        });
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/events", StreamChangesAsync)
+        .WithSummary("Stream the tenant's changes as server-sent events. Each event identifies the objects that a client needs to reload")
+        .ProducesContent(MediaType)
+        .RequireAuthorization(AccessPolicies.Read)
+        .WithQuery<ChangeStreamQuery>();
 
     private async Task StreamChangesAsync(HttpContext context)
     {
-        var query = new QueryParameterReader(context);
-        _ = query.ReadText("last_event_id");
-        if (!await query.ValidateOrWriteProblemAsync()) return;
         var caller = AuthenticatedCaller.FromContext(context);
         if (!SocketHandshakeParser.TryReadLastEventId(context.Request, out var since)
             || since > time.GetUtcNow().AddMinutes(1).ToUnixTimeMilliseconds())
@@ -104,4 +98,10 @@ internal sealed class ChangeStreamEndpoints(
             if (--_openStreamCounts[subject] == 0) _openStreamCounts.Remove(subject);
         }
     }
+}
+
+internal sealed record ChangeStreamQuery : IApiRequest
+{
+    [Description("Resume after this event ID, for clients that cannot send the Last-Event-ID header")]
+    public long? LastEventId { get; init; }
 }

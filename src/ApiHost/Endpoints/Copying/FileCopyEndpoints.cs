@@ -1,7 +1,9 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -13,104 +15,85 @@ internal sealed class FileCopyEndpoints(RequestSessionResolver sessions, FileCop
 {
     private const string BinaryType = "application/octet-stream";
 
-    private static readonly QueryParameterDoc ChunkParameter =
-        new("chunk", "The chunk's number (default: 1). Every chunk but the last has 2 MiB", Schema: QueryParameterDoc.IntegerSchema);
-
     public void Map(IEndpointRouteBuilder routes)
     {
         var uploads = routes.MapGroup("/api/v1/uploads/{id}").RequireAuthorization(AccessPolicies.Operator);
-        uploads.MapTypedPut("", SaveUploadAsync, new RouteDoc("Store a chunk of a command's upload for 24 hours. Choose 32 random hex digits as the ID")
-        {
-            BodyMediaTypes = [BinaryType],
-            QueryParameters =
-            [
-                ChunkParameter,
-                new("offset", "To send a chunk in parts, the number of its bytes that are already stored", Schema: QueryParameterDoc.IntegerSchema),
-            ],
-            ErrorCodes = [ApiError.NoSuchFile, ApiError.FileTooLarge, ApiError.FilesFull, ApiError.CredentialError],
-        });
-        uploads.MapTypedDelete("", RemoveUploadAsync, new RouteDoc("Discard the stored content of your upload"));
+        uploads.MapPut("", SaveUploadAsync)
+            .WithSummary("Store a chunk of a command's upload for 24 hours. Choose 32 random hex digits as the ID")
+            .AcceptsContent(BinaryType)
+            .ProducesErrors(ApiError.NoSuchFile, ApiError.FileTooLarge, ApiError.FilesFull, ApiError.CredentialError);
+        uploads.MapDelete("", RemoveUploadAsync).WithSummary("Discard the stored content of your upload");
 
-        var download = routes.MapGroup("/api/v1/executions/{id}/download").RequireAuthorization(AccessPolicies.Operator);
-        download.MapTypedGet("", DescribeDownloadAsync, CreateDownloadDoc("Get the size and hash of the file that your run downloaded"));
-        download.MapGet("/content", WriteDownloadAsync, CreateDownloadDoc("Get a chunk of the file that your run downloaded") with
-        {
-            ResponseMediaType = BinaryType,
-            QueryParameters = [ChunkParameter],
-        });
-        download.MapTypedDelete("", RemoveDownloadAsync, CreateDownloadDoc("Discard the stored content of your download"));
+        var download = routes.MapGroup("/api/v1/executions/{id}/download")
+            .ProducesErrors(ApiError.NoSuchFile, ApiError.DigestMismatch, ApiError.CredentialError, ApiError.SessionArchived)
+            .RequireAuthorization(AccessPolicies.Operator);
+        download.MapGet("", DescribeDownloadAsync).WithSummary("Get the size and hash of the file that your run downloaded");
+        download.MapGet("/content", GetChunkAsync).WithSummary("Get a chunk of the file that your run downloaded").ProducesContent(BinaryType);
+        download.MapDelete("", RemoveDownloadAsync).WithSummary("Discard the stored content of your download");
     }
 
-    private static RouteDoc CreateDownloadDoc(string summary) =>
-        new(summary) { ErrorCodes = [ApiError.NoSuchFile, ApiError.DigestMismatch, ApiError.CredentialError, ApiError.SessionArchived] };
-
-    private static string GetUploadId(HttpContext context) => context.Request.RouteValues["id"] as string ?? "";
-
-    private static int ReadChunkNumber(QueryParameterReader query) => (int)(query.GetInteger("chunk", null, 1, FileCopy.MaxChunks) ?? 1);
-
-    private async Task<ApiResult<CopyReceipt>> SaveUploadAsync(HttpContext context)
+    private async Task<ApiResult<CopyReceipt>> SaveUploadAsync(
+        string id, Query<UploadChunkQuery> query, RequestErrors errors, ApiCaller caller, HttpContext context)
     {
-        var query = new QueryParameterReader(context);
-        var number = ReadChunkNumber(query);
-        var offset = (int)(query.GetInteger("offset", null, 0, FileCopy.ChunkBytes) ?? 0);
-        var id = GetUploadId(context);
-        if (!UploadedFile.IsValidId(id))
-            query.Fail("id", $"must be {UploadedFile.IdLength} lowercase hex digits");
-        if (!await query.ValidateOrWriteProblemAsync()
-            || await FileUploadReader.ReadOrWriteProblemAsync(context, FileCopy.ChunkBytes - offset, ApiError.FileTooLarge) is not { } content)
+        if (!UploadedFile.IsValidId(id)) errors.Fail("id", $"must be {UploadedFile.IdLength} lowercase hex digits");
+        if (errors.HasErrors) return errors.ToRefusal();
+        var offset = query.Value.Offset;
+        if (await FileUploadReader.ReadOrWriteProblemAsync(context, FileCopy.ChunkBytes - offset, ApiError.FileTooLarge) is not { } content)
             return ApiResult<CopyReceipt>.ProblemWritten;
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        var refusal = await copies.SaveUploadAsync(actor, id, number, offset, content, context.RequestAborted);
+        var refusal = await copies.SaveUploadAsync(caller.Actor, id, query.Value.Chunk, offset, content, context.RequestAborted);
         ChunkBufferPool.Return(content);
         return refusal is null ? new CopyReceipt(Stored: true) : refusal;
     }
 
-    private async Task<ApiResult<CopyReceipt>> RemoveUploadAsync(HttpContext context)
+    private async Task<ApiResult<CopyReceipt>> RemoveUploadAsync(string id, ApiCaller caller, CancellationToken cancellationToken)
     {
-        var id = GetUploadId(context);
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        var isRemoved = UploadedFile.IsValidId(id) && await copies.TryRemoveUploadAsync(actor, id, context.RequestAborted);
+        var isRemoved = UploadedFile.IsValidId(id) && await copies.TryRemoveUploadAsync(caller.Actor, id, cancellationToken);
         return isRemoved ? new CopyReceipt(Stored: false) : Refusal.Create(ApiError.NotFound, "You have no such upload.");
     }
 
-    private async Task<ApiResult<DownloadedFile>> DescribeDownloadAsync(HttpContext context)
+    private async Task<ApiResult<DownloadedFile>> DescribeDownloadAsync(ApiCaller caller, HttpContext context)
     {
-        if (await sessions.GetViewOrWriteNotFoundAsync(context) is not { } run)
-            return ApiResult<DownloadedFile>.ProblemWritten;
-        var summary = await copies.ReadDownloadAsync(NamedResourceHelper.GetAuthor(context), run, FileCopy.SummaryChunk, context.RequestAborted);
-        if (summary.Refusal is { } refusal)
-            return refusal;
+        var found = await sessions.FindViewAsync(context);
+        if (found.Body is not { } run) return found.Refusal!;
+        var summary = await copies.ReadDownloadAsync(caller.ToAuthor(), run, FileCopy.SummaryChunk, context.RequestAborted);
+        if (summary.Refusal is { } refusal) return refusal;
         if (Encoding.ASCII.GetString(summary.Item!).Split(' ') is not [var hash, var digits]
             || !int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var size))
             return Refusal.Create(ApiError.DigestMismatch, "The worker reported no valid size and hash.");
         return new DownloadedFile(FileCopyService.FindDownload(run)!.Copy!.Path, size, hash);
     }
 
-    private async Task WriteDownloadAsync(HttpContext context)
+    private async Task<IResult> GetChunkAsync(Query<ChunkQuery> query, ApiCaller caller, HttpContext context)
     {
-        var query = new QueryParameterReader(context);
-        var number = ReadChunkNumber(query);
-        if (!await query.ValidateOrWriteProblemAsync() || await sessions.GetViewOrWriteNotFoundAsync(context) is not { } run)
-            return;
-        var chunk = await copies.ReadDownloadAsync(NamedResourceHelper.GetAuthor(context), run, number, context.RequestAborted);
-        if (chunk.Refusal is { } refusal)
-        {
-            await ProblemResponseWriter.WriteAsync(context, refusal);
-            return;
-        }
-
+        var found = await sessions.FindViewAsync(context);
+        if (found.Body is not { } run) return found;
+        var chunk = await copies.ReadDownloadAsync(caller.ToAuthor(), run, query.Value.Chunk, context.RequestAborted);
+        if (chunk.Refusal is { } refusal) return refusal.ToResult();
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers.XContentTypeOptions = "nosniff";
         await ChunkResponseWriter.WriteAsync(context, chunk.Item!);
+        return TypedResults.Empty;
     }
 
-    private async Task<ApiResult<CopyReceipt>> RemoveDownloadAsync(HttpContext context)
+    private async Task<ApiResult<CopyReceipt>> RemoveDownloadAsync(ApiCaller caller, HttpContext context)
     {
-        if (await sessions.GetViewOrWriteNotFoundAsync(context) is not { } run)
-            return ApiResult<CopyReceipt>.ProblemWritten;
-        var refusal = await copies.RemoveDownloadAsync(AuthenticatedCaller.FromContext(context).Actor, run, context.RequestAborted);
+        var found = await sessions.FindViewAsync(context);
+        if (found.Body is not { } run) return found.Refusal!;
+        var refusal = await copies.RemoveDownloadAsync(caller.Actor, run, context.RequestAborted);
         return refusal is null ? new CopyReceipt(Stored: false) : refusal;
     }
+}
+
+internal record ChunkQuery : IApiRequest
+{
+    [Range(1, FileCopy.MaxChunks), Description("The chunk's number (default: 1). Every chunk but the last has 2 MiB")]
+    public int Chunk { get; init; } = 1;
+}
+
+internal sealed record UploadChunkQuery : ChunkQuery
+{
+    [Range(0, FileCopy.ChunkBytes), Description("To send a chunk in parts, the number of its bytes that are already stored")]
+    public int Offset { get; init; }
 }
 
 /// <summary>Confirms that content was stored or discarded.</summary>

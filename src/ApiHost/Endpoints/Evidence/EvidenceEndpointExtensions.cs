@@ -11,15 +11,12 @@ internal static class EvidenceEndpointExtensions
         .AddSingleton<StreamingEvidenceLoader>()
         .AddSingleton<IApprovalStepDecryptor, ShellStateProtector>()
         .AddSingleton<EvidenceBundleWriter>()
-        .AddSingleton<EvidenceControlEndpoints>()
         .AddSingleton<EvidenceReportEndpoints>();
 
     public static void MapEvidenceEndpoints(this IEndpointRouteBuilder routes)
     {
         routes.GetOrCreateEndpoints<EvidenceBundleEndpoints>().Map(routes);
-        routes.GetOrCreateEndpoints<HashChainEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<EvidenceReportEndpoints>().Map(routes);
-        routes.GetOrCreateEndpoints<EvidenceControlEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<EvidenceKeyEndpoints>().Map(routes);
     }
 }

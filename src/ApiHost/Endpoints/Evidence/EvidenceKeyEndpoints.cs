@@ -1,6 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Queries;
 
@@ -9,26 +9,18 @@ namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 /// <summary>Handles <c>GET /api/v1/keys</c>, which lists the public keys for verifying evidence signatures.</summary>
 internal sealed class EvidenceKeyEndpoints(EvidenceKeyRing keys, IEvidenceSigner signer)
 {
-    public void Map(IEndpointRouteBuilder routes) =>
-        routes
-            .MapGroup("/api/v1/keys")
-            .RequireAuthorization(AccessPolicies.Read)
-            .MapTypedGet(
-                "",
-                ListPublicKeysAsync,
-                new RouteDoc("List the public keys used to verify evidence signatures. The first key is the current signing key")
-                {
-                    ResponseExample =
-                        """{"keys":[{"kid":"NzbLsXh8uDCcd-6MNwXF4W_7noWXFZAfHkxZsRGC9Xs","pem":"-----BEGIN PUBLIC KEY-----\n...\n-----END PUBLIC KEY-----\n","use":"evidence","source":"local"}]}""",
-                }
-            );
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/keys", ListAsync)
+        .WithSummary("List the public keys used to verify evidence signatures. The first key is the current signing key")
+        .WithResponseExample(
+            """{"keys":[{"kid":"NzbLsXh8uDCcd-6MNwXF4W_7noWXFZAfHkxZsRGC9Xs","pem":"-----BEGIN PUBLIC KEY-----\n...\n-----END PUBLIC KEY-----\n","use":"evidence","source":"local"}]}""")
+        .RequireAuthorization(AccessPolicies.Read)
+        .WithQuery<NoQuery>();
 
-    private async Task<ApiResult<EvidenceKeyList>> ListPublicKeysAsync(HttpContext context)
+    private async Task<ApiResult<EvidenceKeyList>> ListAsync(CancellationToken cancellationToken)
     {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return ApiResult<EvidenceKeyList>.ProblemWritten;
         try
         {
-            await signer.ReloadPublicKeysAsync(context.RequestAborted);
+            await signer.ReloadPublicKeysAsync(cancellationToken);
         }
         catch (StoreUnavailableException)
         {

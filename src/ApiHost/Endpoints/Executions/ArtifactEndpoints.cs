@@ -1,8 +1,9 @@
-using Cavra.Actors.ApiHost.Endpoints.Retention;
+using System.ComponentModel;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Retention;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Runbooks.Model;
@@ -22,56 +23,38 @@ internal sealed class ArtifactEndpoints(
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/executions/{id}/files").RequireAuthorization(AccessPolicies.Read);
-        group.MapGet("", ListArtifactsAsync, new RouteDoc(
-            "List a run's artifacts")
-        { ResponseType = typeof(Page<KeptFileAnswer>), QueryParameters = [.. QueryParameterDoc.PagingParameters] });
-        group.MapGet(
-            "/{sha256}",
-            DownloadArtifactAsync,
-            new RouteDoc("Download an artifact. Use the Range header to resume an interrupted download")
-            {
-                ResponseMediaType = "application/octet-stream",
-                QueryParameters = [new("name", "The artifact name. Use it to choose between artifacts that have the same content"), new("host",
-                    "The host that the artifact came from. Use it to choose between artifacts that have the same content")],
-                ErrorCodes = [ApiError.NoSuchFile, ApiError.OutputPrivate, ApiError.SessionArchived, ApiError.RangeNotSatisfiable],
-            }
-        );
+        group.MapGet("", ListAsync).WithSummary("List a run's artifacts");
+        group.MapGet("/{sha256}", DownloadAsync)
+            .WithSummary("Download an artifact. Use the Range header to resume an interrupted download")
+            .ProducesContent("application/octet-stream")
+            .ProducesErrors(ApiError.NoSuchFile, ApiError.OutputPrivate, ApiError.SessionArchived, ApiError.RangeNotSatisfiable);
     }
 
-    private async Task ListArtifactsAsync(HttpContext context)
+    private async Task<ApiResult<Page<KeptFileAnswer>>> ListAsync(Query<PageQuery> query, HttpContext context)
     {
-        if (await sessionResolver.GetViewOrWriteNotFoundAsync(context) is { } view)
-            await PaginationHelper.WritePageAsync(context, EnumerateArtifacts(view), f => $"{f.StepNumber:D5}\n{f.Host}\n{f.Name}");
+        var found = await sessionResolver.FindViewAsync(context);
+        if (found.Body is not { } view) return found.Refusal!;
+        return PaginationHelper.ToPage(EnumerateArtifacts(view), file => $"{file.StepNumber:D5}\n{file.Host}\n{file.Name}", query.Value);
     }
 
-    private async Task DownloadArtifactAsync(HttpContext context)
+    private async Task<IResult> DownloadAsync(string sha256, Query<ArtifactQuery> query, HttpContext context)
     {
-        var query = new QueryParameterReader(context);
-        var (name, host) = (query.ReadText("name"), query.ReadText("host"));
-        if (!await query.ValidateOrWriteProblemAsync() || await sessionResolver.GetViewOrWriteNotFoundAsync(context) is not { } view)
-            return;
-        var digest = context.Request.RouteValues["sha256"] as string;
-        var file = EnumerateArtifacts(view).FirstOrDefault(f => f.Sha256 == digest && (name ?? f.Name) == f.Name && (host ?? f.Host) == f.Host);
-        if (file is null)
-        {
-            await ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchFile, "The artifact was not found in this run.");
-            return;
-        }
-
-        if (await FindRefusalAsync(context, view, file) is { } refusal)
-        {
-            await ProblemResponseWriter.WriteAsync(context, refusal);
-            return;
-        }
+        var found = await sessionResolver.FindViewAsync(context);
+        if (found.Body is not { } view) return found;
+        var file = EnumerateArtifacts(view).FirstOrDefault(kept => kept.Sha256 == sha256 && query.Value.Matches(kept));
+        if (file is null) return Refusal.Create(ApiError.NoSuchFile, "The artifact was not found in this run.").ToResult();
+        if (await FindRefusalAsync(context, view, file) is { } refusal) return refusal.ToResult();
 
         var id = new ArtifactId(view.TenantId, view.SessionId, file.Sha256);
         if (await artifactStore.GetSizeAsync(id, context.RequestAborted) is { } size)
+        {
             await WriteArtifactContentAsync(context, id, file, size);
-        else if (await retention.FindArchiveAsync(
-            view.TenantId, view.SessionId, context.RequestAborted) is { Stage: > RetentionStage.Archived } archive)
-            await ArchivedSessionResponseWriter.WriteGoneResponseAsync(context, archive, "The artifacts");
-        else
-            await ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchFile, "The content of this artifact is not available on the server.");
+            return TypedResults.Empty;
+        }
+
+        var archive = await retention.FindArchiveAsync(view.TenantId, view.SessionId, context.RequestAborted);
+        if (archive is { Stage: > RetentionStage.Archived }) return archive.ToRefusal("The artifacts").ToResult();
+        return Refusal.Create(ApiError.NoSuchFile, "The content of this artifact is not available on the server.").ToResult();
     }
 
     private async Task<Refusal?> FindRefusalAsync(HttpContext context, SessionView view, KeptFileAnswer file)
@@ -149,12 +132,9 @@ internal sealed class ArtifactEndpoints(
 
     private Task AuditDownloadAsync(HttpContext context, ArtifactId id, KeptFileAnswer file)
     {
-        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
         var detail = string.Create(CultureInfo.InvariantCulture, $"{file.Name} of step {file.StepNumber}, SHA-256 {id.Sha256}");
-        var traceId = RequestTrace.GetOrCreate(context).TraceId;
-        return audit.WriteEntryAsync(
-            new(time.GetUtcNow(), actor.Subject, actor.Tenant, "file.read", $"session:{id.Session}", "ok", actor.Ip, traceId, detail),
-            context.RequestAborted);
+        var entry = ApiCaller.From(context).ToAuthor().CreateAuditEntry(time.GetUtcNow(), "file.read", $"session:{id.Session}", detail);
+        return audit.WriteEntryAsync(entry, context.RequestAborted);
     }
 
     private static bool IsRecoveryFile(SessionView view, string sha256) => view.Steps
@@ -179,3 +159,14 @@ internal sealed class ArtifactEndpoints(
 
 /// <summary>An artifact that a step saved.</summary>
 internal sealed record KeptFileAnswer(int StepNumber, string? Host, string Name, long Size, string Sha256);
+
+internal sealed record ArtifactQuery : IApiRequest
+{
+    [Description("The artifact name. Use it to choose between artifacts that have the same content")]
+    public string? Name { get; init; }
+
+    [Description("The host that the artifact came from. Use it to choose between artifacts that have the same content")]
+    public string? Host { get; init; }
+
+    public bool Matches(KeptFileAnswer file) => (Name is null || Name == file.Name) && (Host is null || Host == file.Host);
+}

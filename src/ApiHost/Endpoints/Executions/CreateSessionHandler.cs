@@ -2,19 +2,14 @@ using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary>
-/// Handles <c>POST /api/v1/executions</c>. Builds the plan, allocates a session ID, and then creates the session. The session exists only
-/// after its first commit.
-/// </summary>
+/// <summary>Builds a plan, allocates a session ID, and then creates the session. The session exists only after its first commit.</summary>
 internal sealed class CreateSessionHandler(
     IGrainFactory grains,
     SessionStarter starter,
@@ -28,29 +23,6 @@ internal sealed class CreateSessionHandler(
 {
     /// <summary>Long waits are split into grain calls of at most this duration, so that they do not delay server shutdown.</summary>
     private static readonly TimeSpan MaxWaitPerCall = TimeSpan.FromSeconds(3);
-
-    private const string Route = "POST /api/v1/executions";
-
-    /// <summary>Reads the plan request and the optional idempotency key from the body.</summary>
-    public static (PlanRequest Request, string? Key) ReadRequest(JsonBody body, Actor actor)
-    {
-        var request = PlanRequestReader.Read(body, actor);
-        return (RunWindowReader.AddWindow(body, request with { Origin = ReadOrigin(body, request) }), IdempotencyKeyReader.ReadFromBody(body));
-    }
-
-    /// <summary>Responds with 201 and the new session, or with an error if the request is refused. A refused request creates nothing.</summary>
-    public async Task CreateSessionAsync(HttpContext context)
-    {
-        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var (request, bodyKey) = ReadRequest(body, actor);
-        PlanRequestReader.RequireRunbookOrTicket(body, request);
-        var key = IdempotencyKeyReader.ReadFromRequest(context, body, bodyKey);
-        if (!await body.ValidateOrWriteProblemAsync(context) || !await ViewParameter.ValidateOrWriteProblemAsync(context)) return;
-        var startRequest = new SessionStartRequest(request) { Origin = request.Origin, WantsBriefReply = ViewParameter.IsBrief(context) };
-        await StartSessionAsync(context, startRequest, key is null ? null : new(key, body.ComputeDigest(), Route));
-    }
 
     /// <summary>Starts a session from a parsed request and writes the response. Honors the idempotency key, if there is one.</summary>
     public async Task StartSessionAsync(HttpContext context, SessionStartRequest startRequest, IdempotencyMark? idempotency)
@@ -105,17 +77,6 @@ internal sealed class CreateSessionHandler(
     public static SessionOrigin? CreateOrigin(Actor actor, string? reason, string? expectedOutcome = null, string? securityEffect = null) =>
         actor.Source == SessionSource.Person && (reason ?? expectedOutcome ?? securityEffect) is null ? null
             : new(actor.Source, actor.Agent ?? actor.Subject, reason) { ExpectedOutcome = expectedOutcome, SecurityEffect = securityEffect };
-
-    private static SessionOrigin? ReadOrigin(JsonBody body, PlanRequest request)
-    {
-        return CreateOrigin(
-            request.Actor, ReadOriginField("reason",
-                "The reason for the run") ?? request.Emergency, ReadOriginField("expected_outcome", "The expected benefit of the run"),
-            ReadOriginField("security_effect", "The security impact of the run"));
-
-        string? ReadOriginField(string name, string description) =>
-            body.ReadMaskedString(name, description + " (shown to approvers)", SessionOrigin.MaxReasonLength);
-    }
 
     private async Task<SessionView> WaitForSessionEndAsync(SessionView view, TimeSpan timeout)
     {

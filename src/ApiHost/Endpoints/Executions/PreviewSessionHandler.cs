@@ -1,12 +1,9 @@
 using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Sessions;
-using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Policy.Plans.Admission;
@@ -18,33 +15,11 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary>Handles <c>POST /api/v1/executions/preview</c>. Returns the plan for review without creating a session.</summary>
+/// <summary>Returns a plan for review without creating a session.</summary>
 internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionReader targetActions, ServiceAccountAuthorizer accountLimits,
     VaultPreflightChecker vaultPreflight, WorkerAcceptanceChecker workerAcceptance, TimeProvider time,
     IInputFileStore files, GrantOfferBuilder grants)
 {
-    /// <summary>
-    /// Reads the same body as the create endpoint, plus an optional draft runbook. The idempotency key is ignored because a preview changes
-    /// nothing.
-    /// </summary>
-    public static PlanRequest ReadRequest(JsonBody body, Actor actor) => CreateSessionHandler.ReadRequest(body, actor).Request with
-    {
-        Draft = body.ReadString("draft", "The source of an unsaved runbook to preview instead of a saved one", RunbookProposal.MaxSourceLength),
-    };
-
-    /// <summary>
-    /// Responds with 200 and the plan, even if the plan is not allowed to start. Responds with an error if no plan can be built.
-    /// </summary>
-    public async Task PreviewSessionAsync(HttpContext context)
-    {
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var request = ReadRequest(body, actor);
-        PlanRequestReader.RequireRunbookOrTicket(body, request);
-        if (await body.ValidateOrWriteProblemAsync(context)) await WritePreviewAsync(context, request, requireReadOnly: false);
-    }
-
     /// <summary>Builds the plan for a parsed request and writes the preview response.</summary>
     public async Task WritePreviewAsync(HttpContext context, PlanRequest request, bool requireReadOnly)
     {

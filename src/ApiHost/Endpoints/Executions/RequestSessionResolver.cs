@@ -1,6 +1,6 @@
-using Cavra.Actors.ApiHost.Endpoints.Retention;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Retention;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
@@ -11,77 +11,55 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
-/// Resolves the session ID in the request path within the caller's tenant. Another tenant's session gets the same response as a session
+/// Resolves the session ID in the request path within the caller's tenant. Another tenant's session gets the same refusal as a session
 /// that does not exist.
 /// </summary>
 internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReader reader, SessionSnapshotReader snapshots, RunPrivacy privacy)
 {
-    /// <summary>Returns the session ID in the request path. If the ID is invalid, writes a 404 response and returns null.</summary>
-    public static async ValueTask<SessionId?> ParseIdOrWriteNotFoundAsync(HttpContext context)
+    /// <summary>Returns the session ID in the request path, or null if it is invalid.</summary>
+    public static SessionId? ParseId(HttpContext context)
     {
-        if (
-            context.Request.RouteValues["id"] is string text
-            && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && number > 0
-        )
-            return new SessionId(number);
-        await WriteNotFoundOrArchivedAsync(context);
-        return null;
+        var isNumber = long.TryParse(context.Request.RouteValues["id"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
+        return isNumber && number > 0 ? new SessionId(number) : null;
     }
 
-    /// <summary>Returns the session's current state from its grain, or null after writing a not-found response.</summary>
-    public async ValueTask<SessionView?> GetViewOrWriteNotFoundAsync(HttpContext context)
+    /// <summary>Creates the refusal for a session that was not found. For an archived session, it gives the location of the evidence.</summary>
+    public static async Task<Refusal> CreateNotFoundAsync(HttpContext context)
     {
-        if (await ParseIdOrWriteNotFoundAsync(context) is not { } id)
-            return null;
-        var view = await grains.GetGrain<IExecutionSession>(id.Value).GetViewAsync();
-        if (view is not null && view.TenantId == AuthenticatedCaller.FromContext(context).Actor.Tenant) return view;
-        await WriteNotFoundOrArchivedAsync(context);
-        return null;
+        if (ParseId(context) is not { } id) return RunPermissions.NotFound;
+        var retention = context.RequestServices.GetRequiredService<IRetentionStore>();
+        var archive = await retention.FindArchiveAsync(GetTenant(context), id, context.RequestAborted);
+        return archive?.ToRefusal("The events") ?? RunPermissions.NotFound;
     }
 
-    /// <summary>Returns the session in the request path at the given event. If the ID is invalid, writes a 404 response and returns null.</summary>
-    public static async ValueTask<SessionPosition?> GetPositionOrWriteNotFoundAsync(HttpContext context, long? eventId = null) =>
-        await ParseIdOrWriteNotFoundAsync(context) is { } id ? new(AuthenticatedCaller.FromContext(context).Actor.Tenant, id, eventId) : null;
-
-    /// <summary>Returns the brief form of the session, or null after writing an error response.</summary>
-    public async ValueTask<SessionView?> GetBriefViewOrWriteNotFoundAsync(HttpContext context, long? eventId = null)
+    /// <summary>Reads from the session as it was at an event, or as it is now. Returns a refusal if <paramref name="read"/> finds nothing.</summary>
+    public async Task<ApiResult<T>> FindAsync<T>(HttpContext context, long? eventId, Func<SessionPosition, Task<T?>> read)
+        where T : class
     {
-        if (await GetPositionOrWriteNotFoundAsync(context, eventId) is not { } position) return null;
-        var view = await snapshots.GetBriefViewAsync(position, context.RequestAborted);
-        if (view is null) await WritePositionNotFoundAsync(context, position);
-        return view;
+        if (ParseId(context) is not { } id) return RunPermissions.NotFound;
+        if (await read(new(GetTenant(context), id, eventId)) is { } found) return found;
+        if (eventId is not null && await reader.GetSessionHeadAsync(GetTenant(context), id, context.RequestAborted) is { } head)
+            return Refusal.Create(ApiError.NoSuchEvent, $"The event was not found. This run has events 1 to {head.LastEventSeq}.");
+        return await CreateNotFoundAsync(context);
     }
 
-    /// <summary>Returns the step in the request path, or null after writing an error response.</summary>
-    public async ValueTask<StepView?> GetStepOrWriteProblemAsync(HttpContext context, SessionPosition position)
+    public Task<ApiResult<SessionView>> FindViewAsync(HttpContext context, bool isBrief = false, long? eventId = null) =>
+        FindAsync(context, eventId, position => ReadViewAsync(position, isBrief, context.RequestAborted));
+
+    /// <summary>Finds the session's head record in the database.</summary>
+    public Task<ApiResult<SessionHead>> FindHeadAsync(HttpContext context) =>
+        FindAsync<SessionHead>(context, null, async position =>
+            await reader.GetSessionHeadAsync(position.Tenant, position.Session, context.RequestAborted));
+
+    /// <summary>Finds the step in the request path.</summary>
+    public async Task<ApiResult<StepView>> FindStepAsync(HttpContext context, long? eventId = null)
     {
         var isValid = int.TryParse(context.Request.RouteValues["step"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
-        var page = await snapshots.ListStepsAsync(position, new() { From = number, Limit = 1 }, context.RequestAborted);
-        if (isValid && page is { Items: [var step] } && step.StepNumber == number) return step;
-        await (page is null
-            ? WritePositionNotFoundAsync(context, position)
-            : ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchStep, $"The step was not found. This run has steps 1 to {page.Total}."));
-        return null;
-    }
-
-    /// <summary>Writes the error response for a session or event that does not exist.</summary>
-    public async Task WritePositionNotFoundAsync(HttpContext context, SessionPosition position)
-    {
-        if (position.EventId is null) await WriteNotFoundOrArchivedAsync(context);
-        else if (await GetHeadOrWriteNotFoundAsync(context) is { } head)
-            await ProblemResponseWriter.WriteAsync(
-                context, ApiError.NoSuchEvent, $"The event was not found. This run has events 1 to {head.LastEventSeq}.");
-    }
-
-    /// <summary>Returns the session's head record from the database, or null after writing a not-found response.</summary>
-    public async ValueTask<SessionHead?> GetHeadOrWriteNotFoundAsync(HttpContext context)
-    {
-        if (await ParseIdOrWriteNotFoundAsync(context) is not { } id)
-            return null;
-        var head = await reader.GetSessionHeadAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, id, context.RequestAborted);
-        if (head is null) await WriteNotFoundOrArchivedAsync(context);
-        return head;
+        var query = new RunPageQuery { From = number, Limit = 1 };
+        var steps = await FindAsync(context, eventId, position => snapshots.ListStepsAsync(position, query, context.RequestAborted));
+        if (steps.Body is not { } page) return steps.Refusal!;
+        if (isValid && page.Items is [var step] && step.StepNumber == number) return step;
+        return Refusal.Create(ApiError.NoSuchStep, $"The step was not found. This run has steps 1 to {page.Total}.");
     }
 
     /// <summary>Adds the tail of each executed step's output that the caller may read, as of the view's last event.</summary>
@@ -95,16 +73,37 @@ internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReade
     public ValueTask<bool> CanReadPrivateOutputAsync(HttpContext context, SessionId run) =>
         privacy.CanReadOutputAsync(AuthenticatedCaller.FromContext(context).Actor, run, context.RequestAborted);
 
-    /// <summary>
-    /// Writes a 404 response. If retention has archived the session, the response gives the location of its evidence instead.
-    /// </summary>
-    public static async Task WriteNotFoundOrArchivedAsync(HttpContext context)
+    public static async ValueTask<SessionPosition?> GetPositionOrWriteNotFoundAsync(HttpContext context)
     {
-        if (long.TryParse(context.Request.RouteValues["id"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id > 0
-            && await context.RequestServices.GetRequiredService<IRetentionStore>()
-                .FindArchiveAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, new(id), context.RequestAborted) is { } archive)
-            await ArchivedSessionResponseWriter.WriteGoneResponseAsync(context, archive, "The events");
-        else
-            await ProblemResponseWriter.WriteAsync(context, RunPermissions.NotFound);
+        if (ParseId(context) is { } id) return new(GetTenant(context), id);
+        await ProblemResponseWriter.WriteAsync(context, RunPermissions.NotFound);
+        return null;
+    }
+
+    public Task<SessionView?> GetViewOrWriteNotFoundAsync(HttpContext context) => WriteIfRefusedAsync(context, FindViewAsync(context));
+
+    public Task<SessionView?> GetBriefViewOrWriteNotFoundAsync(HttpContext context) => WriteIfRefusedAsync(context, FindViewAsync(context, true));
+
+    public Task<SessionHead?> GetHeadOrWriteNotFoundAsync(HttpContext context) => WriteIfRefusedAsync(context, FindHeadAsync(context));
+
+    public Task<StepView?> GetStepOrWriteProblemAsync(HttpContext context, SessionPosition position) =>
+        WriteIfRefusedAsync(context, FindStepAsync(context, position.EventId));
+
+    private static async Task<T?> WriteIfRefusedAsync<T>(HttpContext context, Task<ApiResult<T>> search)
+        where T : class
+    {
+        var found = await search;
+        if (found.Refusal is { } refusal) await ProblemResponseWriter.WriteAsync(context, refusal);
+        return found.Body;
+    }
+
+    private static TenantId GetTenant(HttpContext context) => AuthenticatedCaller.FromContext(context).Actor.Tenant;
+
+    private async Task<SessionView?> ReadViewAsync(SessionPosition position, bool isBrief, CancellationToken cancellationToken)
+    {
+        if (isBrief) return await snapshots.GetBriefViewAsync(position, cancellationToken);
+        if (position.EventId is { } eventId) return await reader.GetViewAtEventAsync(position.Tenant, position.Session, eventId, cancellationToken);
+        var view = await grains.GetGrain<IExecutionSession>(position.Session.Value).GetViewAsync();
+        return view?.TenantId == position.Tenant ? view : null;
     }
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
+using Cavra.Actors.ApiHost.Endpoints.Inputs;
 using Cavra.Actors.ApiHost.Endpoints.Investigations;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Undo;
@@ -12,20 +13,21 @@ internal static class SessionEndpointExtensions
         .AddSingleton<RequestSessionResolver>()
         .AddSingleton<ShellStateLoader>().AddSingleton<CommandFolderLoader>()
         .AddSingleton<SessionSnapshotReader>()
-        .AddSingleton<SessionPageEndpoints>()
         .AddSingleton<CreateSessionHandler>()
         .AddSingleton<UndoHistoryReader>()
         .AddSingleton<UndoRequestBuilder>()
         .AddSingleton<JobUndoSelector>()
         .AddSingleton<PreviewSessionHandler>()
         .AddSingleton<WorkerAcceptanceChecker>()
-        .AddSingleton<SessionCommandRequestHandler>()
-        .AddSingleton<SessionQueryHandler>()
-        .AddSingleton<SessionEventListHandler>()
-        .AddSingleton<EventSocketHandler>()
         .AddSingleton<NewSessionStreamer>()
         .AddSingleton<SessionFeedService>()
         .AddHostedService(s => s.GetRequiredService<SessionFeedService>());
 
-    public static void MapSessionEndpoints(this IEndpointRouteBuilder routes) => routes.GetOrCreateEndpoints<SessionEndpoints>().Map(routes);
+    public static void MapSessionEndpoints(this IEndpointRouteBuilder routes)
+    {
+        routes.GetOrCreateEndpoints<InputFileEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<FolderArchiveEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<SessionEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<EventSocketHandler>().Map(routes);
+    }
 }

@@ -2,7 +2,6 @@ using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Accounts;
-using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 
@@ -33,12 +32,10 @@ internal static class SessionEnvironmentGuard
     {
         var actor = AuthenticatedCaller.FromContext(context).Actor;
         if (ServiceAccount.GetAccountName(actor) is null) return null;
-        var isValidId = long.TryParse(
-            context.Request.RouteValues["id"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id > 0;
         var services = context.RequestServices;
         // If the session does not exist, let the endpoint write its own not-found response.
-        return isValidId && await services.GetRequiredService<ISessionReader>()
-            .GetSessionHeadAsync(actor.Tenant, new SessionId(id), context.RequestAborted) is { } head
+        return RequestSessionResolver.ParseId(context) is { } id && await services.GetRequiredService<ISessionReader>()
+            .GetSessionHeadAsync(actor.Tenant, id, context.RequestAborted) is { } head
             ? services.GetRequiredService<ServiceAccountAuthorizer>().CheckScope(actor, null, head.Environment)
             : null;
     }

@@ -1,115 +1,90 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
+using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary>Handles the routes that list a run's steps and hosts one page at a time.</summary>
-internal sealed class SessionPageEndpoints(SessionSnapshotReader snapshots, RequestSessionResolver sessionResolver)
+/// <summary>Lists a run's steps and hosts one page at a time.</summary>
+internal sealed class SessionPageEndpoints(SessionSnapshotReader snapshots, RequestSessionResolver sessions)
 {
-    private const string HostStateNames = "pending, running, succeeded, failed, rolled_back";
-
-    private static readonly QueryParameterDoc[] SharedParameters =
-    [
-        new("at", "Return the list as it was at the time of the event with this ID", Schema: QueryParameterDoc.IntegerSchema),
-        .. QueryParameterDoc.PagingParameters,
-    ];
-
-    private static readonly QueryParameterDoc[] HostParameters =
-    [
-        new("state", "Filter by state. A host that failed and was rolled back counts as failed",
-            Schema: QueryParameterDoc.CreateEnumSchema(HostStateNames)),
-        new("host", "Return only the host with this name"),
-        new("text", "Search the host names and failure details for this text"),
-        .. SharedParameters,
-    ];
-
-    public void Map(IEndpointRouteBuilder group)
+    public void Map(IEndpointRouteBuilder executions)
     {
-        group.MapGet("/{id}/steps", ListStepsAsync, new RouteDoc("List a run's steps. Each step lists at most 20 of its hosts")
-        {
-            ResponseType = typeof(StepPage),
-            QueryParameters =
-            [
-                new("state", "Filter by state. The value failed also matches steps that failed and were rolled back",
-                    Schema: QueryParameterDoc.CreateEnumSchema(WireNames<StepState>.All)),
-                new("host", "Include only steps that apply to the host with this name"),
-                new("text", "Search the step names and host names for this text"),
-                new("from", "Start at the step with this number", Schema: QueryParameterDoc.IntegerSchema),
-                .. SharedParameters,
-            ],
-            ErrorCodes = [ApiError.NoSuchEvent, ApiError.SessionArchived],
-        });
-        group.MapGet("/{id}/hosts", ListHostsAsync, new RouteDoc("List a run's hosts with the progress of each")
-        {
-            ResponseType = typeof(RunHostPage),
-            QueryParameters = [.. HostParameters],
-            ErrorCodes = [ApiError.NoSuchEvent, ApiError.SessionArchived],
-        });
-        group.MapGet("/{id}/steps/{step}/hosts", ListStepHostsAsync, new RouteDoc("List a step's results by host")
-        {
-            ResponseType = typeof(StepHostPage),
-            QueryParameters = [.. HostParameters],
-            ErrorCodes = [ApiError.NoSuchStep, ApiError.NoSuchEvent, ApiError.SessionArchived],
-        });
+        var group = executions.MapGroup("/{id}").ProducesErrors(ApiError.NoSuchEvent, ApiError.SessionArchived);
+        group.MapGet("/steps", ListStepsAsync).WithSummary("List a run's steps. Each step lists at most 20 of its hosts");
+        group.MapGet("/hosts", ListHostsAsync).WithSummary("List a run's hosts with the progress of each");
+        group.MapGet("/steps/{step}/hosts", ListStepHostsAsync).WithSummary("List a step's results by host").ProducesErrors(ApiError.NoSuchStep);
     }
 
-    private async Task ListStepsAsync(HttpContext context)
+    private Task<ApiResult<StepPage>> ListStepsAsync(Query<StepListQuery> query, HttpContext context) =>
+        sessions.FindAsync(context, query.Value.At, run => snapshots.ListStepsAsync(run, query.Value.ToPage(), context.RequestAborted));
+
+    private Task<ApiResult<RunHostPage>> ListHostsAsync(Query<RunHostListQuery> query, HttpContext context) =>
+        sessions.FindAsync(context, query.Value.At, run => snapshots.ListHostsAsync(run, query.Value.ToPage(), context.RequestAborted));
+
+    private async Task<ApiResult<StepHostPage>> ListStepHostsAsync(Query<RunHostListQuery> query, HttpContext context)
     {
-        var reader = new QueryParameterReader(context);
-        var query = ReadPageQuery(reader);
-        query = query with { From = Math.Max(query.From, (int)reader.GetInteger("from", 1, 1, SessionPlan.MaxSteps)!.Value) };
-        if (await ReadPositionOrWriteProblemAsync(context, reader) is not { } position) return;
-        await WritePageAsync(context, position, await snapshots.ListStepsAsync(position, query, context.RequestAborted));
+        var found = await sessions.FindStepAsync(context, query.Value.At);
+        if (found.Body is not { } step) return found.Refusal!;
+        return await sessions.FindAsync(
+            context, query.Value.At, run => snapshots.ListStepHostsAsync(run, step.StepNumber, query.Value.ToPage(), context.RequestAborted));
+    }
+}
+
+/// <summary>A page of a run. Its cursor is the position of the first item.</summary>
+internal abstract record RunPartQuery : PageQuery, IValidatableObject
+{
+    [Range(0, long.MaxValue), Description("Return the list as it was at the time of the event with this ID")]
+    public long? At { get; init; }
+
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
+    {
+        var errors = new FieldErrors();
+        if (ParseCursor() is null) errors.Fail("cursor", "is not a valid cursor for this list");
+        return errors;
     }
 
-    private async Task ListHostsAsync(HttpContext context)
-    {
-        var reader = new QueryParameterReader(context);
-        var query = ReadHostQuery(reader);
-        if (await ReadPositionOrWriteProblemAsync(context, reader) is not { } position) return;
-        await WritePageAsync(context, position, await snapshots.ListHostsAsync(position, query, context.RequestAborted));
-    }
+    protected int? ParseCursor() => int.TryParse(Cursor ?? "1", NumberStyles.None, CultureInfo.InvariantCulture, out var position) ? position : null;
+}
 
-    private async Task ListStepHostsAsync(HttpContext context)
-    {
-        var reader = new QueryParameterReader(context);
-        var query = ReadHostQuery(reader);
-        if (await ReadPositionOrWriteProblemAsync(context, reader) is not { } position) return;
-        if (await sessionResolver.GetStepOrWriteProblemAsync(context, position) is not { } step) return;
-        await WritePageAsync(context, position, await snapshots.ListStepHostsAsync(position, step.StepNumber, query, context.RequestAborted));
-    }
+internal sealed record StepListQuery : RunPartQuery
+{
+    [Description("Filter by state. The value failed also matches steps that failed and were rolled back")]
+    public StepState? State { get; init; }
 
-    private Task WritePageAsync<T>(HttpContext context, SessionPosition position, T? page)
-        where T : class => page is null
-        ? sessionResolver.WritePositionNotFoundAsync(context, position)
-        : ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, page);
+    [Description("Include only steps that apply to the host with this name")]
+    public string? Host { get; init; }
 
-    private static async Task<SessionPosition?> ReadPositionOrWriteProblemAsync(HttpContext context, QueryParameterReader reader)
-    {
-        var eventId = reader.GetInteger("at", null, 0, long.MaxValue);
-        return await reader.ValidateOrWriteProblemAsync() ? await RequestSessionResolver.GetPositionOrWriteNotFoundAsync(context, eventId) : null;
-    }
+    [Description("Search the step names and host names for this text")]
+    public string? Text { get; init; }
 
-    private static RunPageQuery ReadHostQuery(QueryParameterReader reader)
-    {
-        if (reader.ReadText("state") is { } state && !HostStateNames.Split(", ").Contains(state, StringComparer.Ordinal))
-            reader.Fail<string>("state", "must be one of " + HostStateNames);
-        return ReadPageQuery(reader);
-    }
+    [Range(1, SessionPlan.MaxSteps), Description("Start at the step with this number")]
+    public int From { get; init; } = 1;
 
-    private static RunPageQuery ReadPageQuery(QueryParameterReader reader)
+    public RunPageQuery ToPage() => new() { From = Math.Max(ParseCursor()!.Value, From), Limit = Limit, State = State, Host = Host, Text = Text };
+}
+
+internal sealed record RunHostListQuery : RunPartQuery
+{
+    [AllowedValues("pending", "running", "succeeded", "failed", "rolled_back")]
+    [Description("Filter by state. A host that failed and was rolled back is listed as failed")]
+    public string? State { get; init; }
+
+    [Description("Return only the host with this name")]
+    public string? Host { get; init; }
+
+    [Description("Search the host names and failure details for this text")]
+    public string? Text { get; init; }
+
+    public RunPageQuery ToPage() => new()
     {
-        if (!int.TryParse(reader.Cursor ?? "1", NumberStyles.None, CultureInfo.InvariantCulture, out var position))
-            reader.Fail<string>("cursor", "is not a valid cursor for this list");
-        return new()
-        {
-            From = position,
-            Limit = reader.Limit,
-            State = reader.GetEnum<StepState>("state"),
-            Host = reader.ReadText("host"),
-            Text = reader.ReadText("text"),
-        };
-    }
+        From = ParseCursor()!.Value,
+        Limit = Limit,
+        State = WireNames<StepState>.TryParse(State ?? "", out var state) ? state : null,
+        Host = Host,
+        Text = Text,
+    };
 }

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Endpoints.Targets;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Hosts;

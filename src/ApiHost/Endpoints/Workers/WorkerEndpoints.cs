@@ -1,13 +1,11 @@
+using System.ComponentModel;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
-using Cavra.Actors.Application.Teams;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -19,207 +17,101 @@ namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 /// The endpoints that list, get, drain, undrain and unregister workers. Workers that serve only other tenants are hidden from the caller.
 /// </summary>
 internal sealed class WorkerEndpoints(
-    IGrainFactory grains, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, ISessionReader sessions,
-    PolicyDataProvider policy, RunAuthorizer runs)
+    IGrainFactory grains, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope, AdminTenantAuthorizer adminTenant, WorkerViewFilter views)
 {
-    private const int MaxReasonLength = 2000;
-    private static readonly RequestBodyDoc ReasonBodyDoc = new("WorkerReason", static body => ReadReason(body));
+    private static readonly Refusal NotFound = Refusal.Create(ApiError.NotFound, "The worker was not found.");
 
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/workers").RequireAuthorization(AccessPolicies.Read);
-        MapQueryEndpoints(group);
-        MapCommandEndpoints(group);
-        MapKeptDrainEndpoint(group);
+        group.MapGet("", ListAsync).WithSummary("List workers, sorted by ID");
+        group.MapGet("/{id}", GetAsync).WithSummary("Get a worker");
+
+        var changes = group.MapGroup("/{id}").AllowEmptyBody().WithIdempotencyKey().RequireAuthorization(AccessPolicies.Admin);
+        changes.MapPost("/drain", DrainAsync)
+            .WithSummary("Drain a worker. It finishes its current runs and accepts no new ones")
+            .WithRequestExample("""{"reason":"kernel update"}""");
+        changes.MapPost("/drain/keep", KeepDrainedAsync)
+            .WithSummary("Drain a worker, and keep it drained across restarts until it is undrained")
+            .WithRequestExample("""{"reason":"faulty disk"}""");
+        changes.MapPost("/undrain", UndrainAsync)
+            .WithSummary("Allow a drained worker to accept runs again")
+            .WithRequestExample("""{"reason":"done"}""");
+        changes.MapPost("/unregister", UnregisterAsync)
+            .WithSummary("Remove a worker and refuse its key from now on. Its name can be reused with a new key")
+            .WithRequestExample("""{"reason":"replaced by db-east-2"}""")
+            .ProducesErrors(ApiError.WorkerHasSessions);
     }
 
-    private void MapQueryEndpoints(IEndpointRouteBuilder group)
-    {
-        group.MapGet(
-            "",
-            ListWorkersAsync,
-            new RouteDoc("List workers, sorted by ID")
-            {
-                ResponseType = typeof(Page<WorkerView>),
-                QueryParameters =
-                [
-                    new("state", "Filter by state", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<WorkerState>.All)),
-                    new("environment", "Filter by environment", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All)),
-                    .. QueryParameterDoc.PagingParameters,
-                ],
-            }
-        );
-        group.MapGet("/{id}", GetWorkerAsync, new RouteDoc("Get a worker") { ResponseType = typeof(WorkerView) });
-    }
-
-    private void MapCommandEndpoints(IEndpointRouteBuilder group)
-    {
-        group
-            .MapTypedPost(
-                "/{id}/drain",
-                DrainWorkerAsync,
-                new RouteDoc("Drain a worker. It finishes its current runs and accepts no new ones")
-                {
-                    Body = ReasonBodyDoc,
-                    BodyExample = """{"reason":"kernel update"}""",
-                    SupportsIdempotencyKey = true,
-                }
-            )
-            .RequireAuthorization(AccessPolicies.Admin);
-        group
-            .MapTypedPost(
-                "/{id}/undrain",
-                UndrainWorkerAsync,
-                new RouteDoc("Allow a drained worker to accept runs again")
-                {
-                    Body = ReasonBodyDoc,
-                    BodyExample = """{"reason":"done"}""",
-                    SupportsIdempotencyKey = true,
-                }
-            )
-            .RequireAuthorization(AccessPolicies.Admin);
-        group
-            .MapTypedPost(
-                "/{id}/unregister",
-                UnregisterWorkerAsync,
-                new RouteDoc("Remove a worker and refuse its key from now on. Its name can be reused with a new key")
-                {
-                    Body = ReasonBodyDoc,
-                    BodyExample = """{"reason":"replaced by db-east-2"}""",
-                    SupportsIdempotencyKey = true,
-                    ErrorCodes = [ApiError.WorkerHasSessions],
-                }
-            )
-            .RequireAuthorization(AccessPolicies.Admin);
-    }
-
-    private void MapKeptDrainEndpoint(IEndpointRouteBuilder group) => group
-        .MapTypedPost(
-            "/{id}/drain/keep",
-            KeepWorkerDrainedAsync,
-            new RouteDoc("Drain a worker, and keep it drained across restarts until it is undrained")
-            {
-                Body = ReasonBodyDoc,
-                BodyExample = """{"reason":"faulty disk"}""",
-                SupportsIdempotencyKey = true,
-            }
-        )
-        .RequireAuthorization(AccessPolicies.Admin);
-
-    private async Task ListWorkersAsync(HttpContext context)
-    {
-        var query = new QueryParameterReader(context);
-        var state = query.GetEnum<WorkerState>("state");
-        var environment = query.GetEnum<TargetEnvironment>("environment");
-        var (limit, cursor) = (query.Limit, query.Cursor);
-        if (!await query.ValidateOrWriteProblemAsync()) return;
-        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        await PaginationHelper.WritePageAsync(context, async () =>
+    private Task<ApiResult<Page<WorkerView>>> ListAsync(Query<WorkerListQuery> query, ApiCaller caller, CancellationToken cancellationToken) =>
+        PaginationHelper.ReadPageAsync(async () =>
         {
             var workers = await grains.GetGrain<IWorkerDirectory>("all").ListWorkersAsync();
-            var visible = workers.Where(w =>
-                !w.InProcess
-                && w.IsAvailableToTenant(tenant)
-                && scope.CanRead(AuthenticatedCaller.FromContext(context).Actor, w)
-                && (state is null || w.State == state)
-                && (environment is null || w.Environments.Contains(environment.Value))
-            );
-            var page = PaginationHelper.CreatePage(visible, w => w.WorkerId.Value, limit, cursor);
-            return page with { Items = await HideOtherTenantsSessionsAsync(context, [.. page.Items.Select(w => AddProblems(w, tenant))]) };
+            var visible = workers.Where(w => !w.InProcess && w.IsAvailableToTenant(caller.Tenant) && scope.CanRead(caller.Actor, w));
+            var page = PaginationHelper.CreatePage(visible.Where(query.Value.Matches), w => w.WorkerId.Value, query.Value.Limit, query.Value.Cursor);
+            var items = page.Items.Select(worker => views.AddProblems(worker, caller.Tenant));
+            return page with { Items = await views.HideOtherRunsAsync(caller.Actor, [.. items], cancellationToken) };
         });
+
+    private async Task<ApiResult<WorkerView>> GetAsync(string id, ApiCaller caller, CancellationToken cancellationToken)
+    {
+        if (await FindAsync(id, caller) is not { } worker) return NotFound;
+        if (!scope.CanRead(caller.Actor, worker)) return scope.CreateOutOfScopeRefusal(caller.Actor, $"Worker {worker.WorkerId}");
+        return (await views.HideOtherRunsAsync(caller.Actor, [views.AddProblems(worker, caller.Tenant)], cancellationToken))[0];
     }
 
-    private async Task GetWorkerAsync(HttpContext context)
+    private Task<ApiResult<WorkerView>> DrainAsync(string id, WorkerReason request, ApiCaller caller, HttpContext context) =>
+        ChangeAsync(id, caller, context, worker => worker.DrainAsync(caller.Actor, request.DescribeDrain(caller.Actor)));
+
+    private Task<ApiResult<WorkerView>> KeepDrainedAsync(string id, WorkerReason request, ApiCaller caller, HttpContext context) =>
+        ChangeAsync(id, caller, context, worker => worker.KeepDrainedAsync(caller.Actor, request.DescribeDrain(caller.Actor)));
+
+    private Task<ApiResult<WorkerView>> UndrainAsync(string id, WorkerReason request, ApiCaller caller, HttpContext context) =>
+        ChangeAsync(id, caller, context, worker => worker.StopDrainingAsync(caller.Actor, request.Reason));
+
+    private Task<ApiResult<WorkerView>> UnregisterAsync(string id, WorkerReason request, ApiCaller caller, HttpContext context) =>
+        ChangeAsync(id, caller, context, worker => worker.RemoveWorkerAsync(caller.Actor, request.Reason));
+
+    private async Task<ApiResult<WorkerView>> ChangeAsync(
+        string id, ApiCaller caller, HttpContext context, Func<IAgentWorker, Task<WorkerReply>> change)
     {
-        var worker = await FindWorkerOrWriteNotFoundAsync(context);
-        if (worker is null) return;
-        if (scope.CanRead(AuthenticatedCaller.FromContext(context).Actor, worker))
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, (await HideOtherTenantsSessionsAsync(context, [worker]))[0]);
-        else await scope.WriteOutOfScopeProblemAsync(context, $"Worker {worker.WorkerId}");
-    }
-
-    private Task<ApiResult<WorkerView>> DrainWorkerAsync(HttpContext context) =>
-        ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.DrainAsync(actor, DescribeDrain(actor, reason)));
-
-    private Task<ApiResult<WorkerView>> KeepWorkerDrainedAsync(HttpContext context) =>
-        ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.KeepDrainedAsync(actor, DescribeDrain(actor, reason)));
-
-    private static string DescribeDrain(Actor actor, string reason) => reason.Length > 0 ? reason : $"drained by {actor.Subject}";
-
-    private Task<ApiResult<WorkerView>> UndrainWorkerAsync(HttpContext context) =>
-        ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.StopDrainingAsync(actor, reason));
-
-    private Task<ApiResult<WorkerView>> UnregisterWorkerAsync(HttpContext context) =>
-        ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.RemoveWorkerAsync(actor, reason));
-
-    private async Task<ApiResult<WorkerView>> ApplyWorkerChangeAsync(HttpContext context, Func<IAgentWorker, Actor, string, Task<WorkerReply>> change)
-    {
-        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
-        if (body is null) return ApiResult<WorkerView>.ProblemWritten;
-        var key = IdempotencyKeyReader.ReadFromRequest(context, body);
-        var reason = ReadReason(body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return ApiResult<WorkerView>.ProblemWritten;
-        var worker = await FindWorkerOrWriteNotFoundAsync(context);
-        if (worker is null) return ApiResult<WorkerView>.ProblemWritten;
+        if (await FindAsync(id, caller) is not { } worker) return NotFound;
         if (worker.IsShared() && await adminTenant.RejectOtherTenantAsync(context, $"Changing the shared worker {worker.WorkerId}"))
             return ApiResult<WorkerView>.ProblemWritten;
-        var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), $"POST {context.Request.Path}");
-        var result = ApiResult<WorkerView>.ProblemWritten;
-        await requests.ExecuteOrReplayAsync(context, actor.Tenant, mark, checkStoreFirst: true, async _ =>
+        return await requests.ExecuteAsync<WorkerView>(context, async () =>
         {
-            var reply = await change(grains.GetGrain<IAgentWorker>(worker.WorkerId.Value), actor, reason);
-            if (reply.Refusal is { } refusal)
-            {
-                result = refusal;
-                return true;
-            }
-
-            var view = (await HideOtherTenantsSessionsAsync(context, [reply.View!]))[0];
-            await requests.StoreResponseAsync(context, actor.Tenant, mark, StatusCodes.Status200OK, ApiResponseWriter.SerializeToUtf8Bytes(view));
-            result = view;
-            return true;
+            var reply = await change(grains.GetGrain<IAgentWorker>(worker.WorkerId.Value));
+            if (reply.Refusal is { } refusal) return refusal;
+            return (await views.HideOtherRunsAsync(caller.Actor, [reply.View!], context.RequestAborted))[0];
         });
-        return result;
     }
 
-    /// <summary>Removes other tenants' run IDs from shared workers. The load still counts every run.</summary>
-    private async Task<ImmutableArray<WorkerView>> HideOtherTenantsSessionsAsync(HttpContext context, ImmutableArray<WorkerView> workers)
+    private async Task<WorkerView?> FindAsync(string id, ApiCaller caller)
     {
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        var isLimited = runs.IsLimited(actor);
-        SessionId[] ids =
-            [.. workers.Where(w => isLimited || w.IsShared()).SelectMany(w => w.Sessions.Union(w.Assignments.Select(a => a.SessionId)))];
-        if (ids.Length == 0) return workers;
-        var inTenant = await sessions.FilterByTenantAsync(actor.Tenant, ids, context.RequestAborted);
-        var own = (await runs.FilterAsync(actor, inTenant.ToImmutableArray(), id => id, context.RequestAborted)).ToHashSet();
-        return
-        [
-            .. workers.Select(w => !isLimited && !w.IsShared() ? w : w with
-            {
-                Sessions = [.. w.Sessions.Where(own.Contains)],
-                Assignments = [.. w.Assignments.Where(a => own.Contains(a.SessionId))],
-            }),
-        ];
+        if (!WorkerNameValidator.IsValid(id)) return null;
+        var worker = await grains.GetGrain<IAgentWorker>(id).GetWorkerViewAsync();
+        return worker is not null && worker.IsAvailableToTenant(caller.Tenant) ? worker : null;
     }
+}
 
-    private WorkerView AddProblems(WorkerView worker, TenantId tenant) => worker with
-    {
-        PresetProblem = WorkerPresetRules.FindProblem(worker, policy.GetForTenant(tenant)),
-        SandboxProblem = WorkerSandboxRules.FindProblem(worker),
-    };
+internal sealed record WorkerListQuery : PageQuery
+{
+    [Description("Filter by state")]
+    public WorkerState? State { get; init; }
 
-    private static string ReadReason(JsonBody body) => body.ReadMaskedString("reason", "The reason", MaxReasonLength) ?? "";
+    [Description("Filter by environment")]
+    public TargetEnvironment? Environment { get; init; }
 
-    private async ValueTask<WorkerView?> FindWorkerOrWriteNotFoundAsync(HttpContext context)
-    {
-        var id = context.Request.RouteValues["id"] as string ?? "";
-        if (WorkerNameValidator.IsValid(id) && await grains.GetGrain<IAgentWorker>(id).GetWorkerViewAsync() is { } worker
-            && worker.IsAvailableToTenant(AuthenticatedCaller.FromContext(context).Actor.Tenant))
-            return AddProblems(worker, AuthenticatedCaller.FromContext(context).Actor.Tenant);
-        await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The worker was not found.");
-        return null;
-    }
+    public bool Matches(WorkerView worker) =>
+        (State is null || worker.State == State) && (Environment is null || worker.Environments.Contains(Environment.Value));
+}
+
+internal sealed record WorkerReason : IApiRequest
+{
+    [Masked(2000), Description("The reason")]
+    public string Reason { get; init; } = "";
+
+    public string DescribeDrain(Actor actor) => Reason.Length > 0 ? Reason : $"drained by {actor.Subject}";
 }
 
 internal static class WorkerNameValidator

@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
@@ -16,12 +19,6 @@ namespace Cavra.Actors.ApiHost.Workers.Polling;
 /// </summary>
 internal sealed class LongPollEndpoints : IHostedService
 {
-    /// <summary>
-    /// The maximum wait that a request can specify. The server still responds within two ping intervals, so that it detects a silent worker
-    /// as it does on a WebSocket.
-    /// </summary>
-    private const int MaxWaitSeconds = 60;
-
     private static readonly TimeSpan AcceptTimeout = TimeSpan.FromSeconds(5);
     private readonly WorkerGrainClientFactory _clients;
     private readonly ApiSettings _settings;
@@ -54,17 +51,18 @@ internal sealed class LongPollEndpoints : IHostedService
     public Task StopAsync(CancellationToken cancellationToken) =>
         Task.WhenAll(_connections.Values.Select(p => p.Completion)).WaitAsync(cancellationToken);
 
+    public void Map(IEndpointRouteBuilder group) => group.MapPost("/{worker_id}/frames", ExchangeFramesAsync)
+        .WithSummary("Exchange worker protocol messages by long polling")
+        .WithResponseExample("""{"channel":"9f84ad8971184f03a87fa4aa92214903","next":1,"frames":[{"type":"ack","message_id":"m-1","code":null}]}""")
+        .ProducesErrors(
+            ApiError.ChannelClosed, ApiError.WorkerNotRegistered, ApiError.Overloaded, ApiError.MalformedBody, ApiError.ValidationFailed,
+            ApiError.BodyTooLarge, ApiError.UnsupportedMediaType);
+
     /// <summary>Accepts the worker's frames and responds with the frames that are queued for the worker.</summary>
-    public async Task ExchangeFramesAsync(HttpContext context)
+    private async Task ExchangeFramesAsync(Query<LongPollQuery> query, WorkerConnectionIdentity identity, HttpContext context)
     {
-        var identity = WorkerConnectionIdentity.FromHttpContext(context);
-        if (!await identity.ValidateIdOrWriteProblemAsync(context, context.Request.RouteValues["worker_id"] as string)) return;
-        var query = new QueryParameterReader(context);
-        var channelId = query.ReadText("channel");
-        var since = query.GetInteger("since", 0, 0, long.MaxValue)!.Value;
-        var wait = TimeSpan.FromSeconds(query.GetInteger("wait", 0, 0, MaxWaitSeconds)!.Value);
-        if (!await query.ValidateOrWriteProblemAsync() || await FrameArrayReader.ReadFramesOrWriteProblemAsync(context) is not { } frames)
-            return;
+        var (channelId, since, wait) = (query.Value.Channel, query.Value.Since, TimeSpan.FromSeconds(query.Value.Wait));
+        if (await FrameArrayReader.ReadFramesOrWriteProblemAsync(context) is not { } frames) return;
         var connection = await FindOrOpenConnectionAsync(context, identity, channelId);
         if (connection is null) return;
         var (channel, link) = (connection.Channel, connection.Channel.Link);
@@ -83,6 +81,7 @@ internal sealed class LongPollEndpoints : IHostedService
             return;
         }
 
+        // Respond within two ping intervals, so that a silent worker is detected as on a WebSocket.
         var maxWait = _settings.WorkerPingInterval * 2;
         var (next, outgoing) = await channel.PollFramesAsync(channelId is null ? 0 : since, wait < maxWait ? wait : maxWait, context.RequestAborted);
         if (link.ClosedToken.IsCancellationRequested) await WriteChannelClosedAsync(context, link.CloseReason);
@@ -130,11 +129,16 @@ internal sealed class LongPollEndpoints : IHostedService
 
     private async Task<LongPollConnection?> OpenConnectionAsync(HttpContext context, WorkerConnectionIdentity identity)
     {
-        if (!await identity.ValidateKeyOrWriteProblemAsync(context, opensChannel: true)) return null;
+        if (await identity.CheckKeyAsync(context, opensChannel: true) is { } retired)
+        {
+            await ProblemResponseWriter.WriteAsync(context, retired);
+            return null;
+        }
+
         var client = _clients.CreateForWorker(identity);
         if (await client.WorkerGrain.GetWorkerViewAsync() is null)
         {
-            await WorkerRegistrationEndpoints.WriteNotRegisteredAsync(context);
+            await ProblemResponseWriter.WriteAsync(context, WorkerRegistrationEndpoints.NotRegistered);
             return null;
         }
 
@@ -162,4 +166,16 @@ internal sealed class LongPollEndpoints : IHostedService
         _connections.TryRemove(KeyValuePair.Create(worker, connection));
         _metrics.AdjustWorkerChannelCount(-1);
     }
+}
+
+internal sealed record LongPollQuery : IApiRequest
+{
+    [Description("The channel ID from the previous response. Omit it to open a new channel, which replaces the worker's current channel")]
+    public string? Channel { get; init; }
+
+    [Range(0, long.MaxValue), Description("The 'next' value from the previous response. Sending it acknowledges the messages in that response")]
+    public long Since { get; init; }
+
+    [Range(0, 60), Description("Seconds to wait for a message, from 0 to 60. The server may respond sooner")]
+    public int Wait { get; init; }
 }

@@ -10,7 +10,10 @@ internal sealed class OutcomeComparer(string formerDocument, string currentDocum
     public const string Different = "different";
 
     private readonly Regex[] _corrections =
-        [.. File.ReadLines(correctionsFile).Where(line => line is not ("" or ['#', ..])).Select(line => new Regex(line, RegexOptions.NonBacktracking))];
+    [
+        .. File.ReadLines(correctionsFile).Where(line => line is not ("" or ['#', ..]))
+            .Select(line => new Regex(line, RegexOptions.NonBacktracking)),
+    ];
 
     private readonly Regex[] _addedRoutes =
     [

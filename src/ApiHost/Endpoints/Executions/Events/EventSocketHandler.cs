@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Net.WebSockets;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Operations;
@@ -39,8 +41,15 @@ internal sealed class EventSocketHandler(
     // The timeout is generous because a stalled client may recover, and it holds only one batch of events in memory.
     private static readonly TimeSpan KeepAliveTimeout = TimeSpan.FromSeconds(60);
 
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/ws/executions/{id}", StreamSessionEventsAsync)
+        .WithSummary("Stream a run's events over WebSocket")
+        .WithMetadata(new DeferredAuthenticationMetadata())
+        .WithStatus(StatusCodes.Status101SwitchingProtocols)
+        .ProducesErrors(ApiError.OriginNotAllowed)
+        .WithQuery<EventSocketQuery>(isChecked: false);
+
     /// <summary>Accepts the WebSocket and streams the session's events until the connection closes.</summary>
-    public async Task StreamSessionEventsAsync(HttpContext context)
+    private async Task StreamSessionEventsAsync(HttpContext context)
     {
         if (!context.WebSockets.IsWebSocketRequest)
         {
@@ -91,16 +100,13 @@ internal sealed class EventSocketHandler(
             return EventSocketCloseReason.Unauthorized;
         if (!caller.RateLimiter.TryAcquire(out _))
             return EventSocketCloseReason.TryAgainLater;
-        if (
-            !long.TryParse(context.Request.RouteValues["id"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var sessionId)
-            || sessionId < 1
-        )
+        if (RequestSessionResolver.ParseId(context) is not { } sessionId)
             return EventSocketCloseReason.NotFound;
         if (!SocketHandshakeParser.TryReadLastEventId(context.Request, out var lastEventId))
             return EventSocketCloseReason.InvalidResumePosition;
         try
         {
-            var head = await reader.GetSessionHeadAsync(caller.Actor.Tenant, new SessionId(sessionId), context.RequestAborted);
+            var head = await reader.GetSessionHeadAsync(caller.Actor.Tenant, sessionId, context.RequestAborted);
             if (head is null || !await access.CanViewAsync(caller.Actor, head.SessionId, context.RequestAborted))
                 return EventSocketCloseReason.NotFound;
             if (accountLimits.CheckScope(caller.Actor, null, head.Environment) is { } refusal)
@@ -143,6 +149,12 @@ internal sealed class EventSocketHandler(
             }
         }
     }
+}
+
+internal sealed record EventSocketQuery : IApiRequest
+{
+    [Description("Resume after this event ID")]
+    public long? LastEventId { get; init; }
 }
 
 /// <summary>The close code and reason for an event WebSocket.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
@@ -10,22 +13,18 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 internal sealed class SessionEventListHandler(
     ISessionReader reader, RequestSessionResolver sessionResolver, SessionFeedService feeds, RunPrivacy privacy, TimeProvider time)
 {
-    private const int DefaultLimit = 200;
-    private const int MaxLimit = 1000;
-    private const int MaxWaitSeconds = 25;
+    public void Map(IEndpointRouteBuilder group) => group.MapGet("/{id}/events", ListAsync)
+        .WithSummary("List a run's events, oldest first. Set wait to use long polling")
+        .WithResponseExample(
+            """{"events":[{"event":"session.created","event_id":1,"session_id":1,"step_number":null,"timestamp":"2026-01-31T12:00:00.000Z","payload":{},"meta":{"worker_id":null,"environment":"dev","sandbox_profile":"strict","tenant_id":"acme","trace_id":null,"actor":"alice"}}],"next":1,"last_event_seq":1,"end":false}""")
+        .ProducesJson<SessionEventList>();
 
-    /// <summary>Responds with <c>{events, next, last_event_seq, end}</c>.</summary>
-    public async Task ListSessionEventsAsync(HttpContext context)
+    // The handler writes the response itself, so that stored payloads are copied without being parsed.
+    private async Task<IResult> ListAsync(Query<EventListQuery> query, ApiCaller caller, HttpContext context)
     {
-        var query = new QueryParameterReader(context);
-        var since = query.GetInteger("since", 0, 0, long.MaxValue)!.Value;
-        var limit = (int)query.GetInteger("limit", DefaultLimit, 1, MaxLimit)!.Value;
-        var waitSeconds = (int)query.GetInteger("wait", 0, 0, MaxWaitSeconds)!.Value;
-        var step = (int?)query.GetInteger("step", null, 1, SessionPlan.MaxSteps);
-        if (step is not null && waitSeconds > 0) query.Fail<string>("step", "cannot be combined with wait");
-        if (!await query.ValidateOrWriteProblemAsync()) return;
-        var head = await sessionResolver.GetHeadOrWriteNotFoundAsync(context);
-        if (head is null) return;
+        var found = await sessionResolver.FindHeadAsync(context);
+        if (found.Body is not { } head) return found;
+        var (since, limit, step, waitSeconds) = (query.Value.Since, query.Value.Limit, query.Value.Step, query.Value.Wait);
         var events = step is null
             ? await reader.ReadEventsAsync(head.TenantId, head.SessionId, since, limit, context.RequestAborted)
             : await reader.ReadStepEventsAsync(head.TenantId, head.SessionId, step.Value, since, limit, context.RequestAborted);
@@ -40,10 +39,11 @@ internal sealed class SessionEventListHandler(
         var next = events.Length > 0 ? events[^1].EventId : since;
         var lastEventId = Math.Max(head.LastEventSeq, events.Length > 0 ? next : 0);
         var isEnd = events.Length > 0 ? EventTypes.IsTerminalEvent(events[^1].EventType) : head.Ended && since >= head.LastEventSeq;
-        var filter = new PrivateEventFilter(privacy, AuthenticatedCaller.FromContext(context).Actor, head.SessionId, time);
+        var filter = new PrivateEventFilter(privacy, caller.Actor, head.SessionId, time);
         var serialized = events.Select(stored => SerializedSessionEvent.FromStoredEvent(stored, head)).ToList();
         var shown = await filter.ApplyAsync(serialized, context.RequestAborted);
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json => WriteEventPage(json, shown, next, lastEventId, isEnd));
+        return TypedResults.Empty;
     }
 
     private static void WriteEventPage(Utf8JsonWriter json, IReadOnlyList<SerializedSessionEvent> events, long next, long lastEventId, bool isEnd)
@@ -77,5 +77,27 @@ internal sealed class SessionEventListHandler(
         {
             return false;
         }
+    }
+}
+
+internal sealed record EventListQuery : IApiRequest, IValidatableObject
+{
+    [Range(0, long.MaxValue), Description("Return events after this event ID")]
+    public long Since { get; init; }
+
+    [Range(1, 1000), Description("Maximum number of events, from 1 to 1000")]
+    public int Limit { get; init; } = 200;
+
+    [Range(1, SessionPlan.MaxSteps), Description("Return only the events of this step. Cannot be combined with wait")]
+    public int? Step { get; init; }
+
+    [Range(0, 25), Description("Seconds to wait for the first event, from 0 to 25")]
+    public int Wait { get; init; }
+
+    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
+    {
+        var errors = new FieldErrors();
+        if (Step is not null && Wait > 0) errors.Fail("step", "cannot be combined with wait");
+        return errors;
     }
 }

@@ -1,7 +1,4 @@
-using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
-using Cavra.Actors.Application.Evidence;
+using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Evidence.Controls;
 using Cavra.Actors.Evidence.Signing;
@@ -9,12 +6,12 @@ using Cavra.Actors.Evidence.Verification;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
+namespace Cavra.Actors.Application.Evidence;
 
 /// <summary>The results of the audit controls for a time range.</summary>
 /// <param name="Problems">Why the evidence failed verification. If there are problems, no controls are reported.</param>
 /// <param name="Controls">The result of each control.</param>
-internal sealed record ControlReport(ImmutableArray<string> Problems, ImmutableArray<ControlSummary> Controls);
+public sealed record ControlReport(ImmutableArray<string> Problems, ImmutableArray<ControlSummary> Controls);
 
 /// <summary>The result of one audit control.</summary>
 /// <param name="Name">The control's name in <c>cavra evidence control</c>.</param>
@@ -25,7 +22,7 @@ internal sealed record ControlReport(ImmutableArray<string> Problems, ImmutableA
 /// <param name="ExceptionCount">The number of items that violate the control or cannot be decided.</param>
 /// <param name="Exceptions">The first 100 of those items.</param>
 /// <param name="Notes">What the control does not cover, and which evidence could not be read.</param>
-internal sealed record ControlSummary(
+public sealed record ControlSummary(
     string Name, string Question, bool Passed, int Runs, int Checked, int ExceptionCount, ImmutableArray<ControlViolation> Exceptions,
     ImmutableArray<string> Notes);
 
@@ -35,13 +32,13 @@ internal sealed record ControlSummary(
 /// <param name="RequestedBy">Who requested the change.</param>
 /// <param name="At">When the change was requested.</param>
 /// <param name="Reason">Why the control did not hold.</param>
-internal sealed record ControlViolation(long? SessionId, string TicketId, string RequestedBy, DateTimeOffset At, string Reason);
+public sealed record ControlViolation(long? SessionId, string TicketId, string RequestedBy, DateTimeOffset At, string Reason);
 
 /// <summary>
-/// Handles <c>GET /api/v1/evidence/controls</c>. It builds the same signed archive that an auditor downloads and checks it with the same code as
-/// <c>cavra evidence control</c>, so both give the same answers.
+/// Checks the audit controls for a time range. It builds the same signed archive that an auditor downloads and checks it with the same code
+/// as <c>cavra evidence control</c>, so both give the same answers.
 /// </summary>
-internal sealed class EvidenceControlEndpoints(EvidenceReportBuilder builder, EvidenceKeyRing keys, TimeProvider time) : IDisposable
+public sealed class AuditControlChecker(EvidenceReportBuilder builder, EvidenceKeyRing keys) : IDisposable
 {
     private const int MaxListedItems = 100;
     private static readonly TimeSpan QueueTimeout = TimeSpan.FromSeconds(30);
@@ -51,44 +48,23 @@ internal sealed class EvidenceControlEndpoints(EvidenceReportBuilder builder, Ev
 
     public void Dispose() => _slot.Dispose();
 
-    public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapGet("/api/v1/evidence/controls", CheckControlsAsync, new RouteDoc("Check whether the runs in a time range comply with the audit controls")
-        {
-            ResponseType = typeof(ControlReport),
-            QueryParameters = EvidenceReportEndpoints.FilterParameters,
-        }).RequireAuthorization(AccessPolicies.ExportEvidence);
-
-    private async Task CheckControlsAsync(HttpContext context)
+    /// <param name="filter">The runs to check. It must have both a start and an end time.</param>
+    public async Task<EditResult<ControlReport>> CheckAsync(
+        ChangeAuthor author, SessionFilter filter, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        var (query, now) = (new QueryParameterReader(context), time.GetUtcNow());
-        var filter = EvidenceReportEndpoints.ReadFilter(query);
-        if (!await query.ValidateOrWriteProblemAsync()) return;
-        filter = filter with { Until = filter.Until is { } until && until < now ? until : now };
-        if (await builder.ValidateArchiveRequestAsync(AuthenticatedCaller.FromContext(context).Actor, filter, context.RequestAborted) is { } refusal)
-        {
-            await ProblemResponseWriter.WriteAsync(context, refusal);
-            return;
-        }
-
-        if (!await _slot.WaitAsync(QueueTimeout, context.RequestAborted))
-        {
-            await ProblemResponseWriter.WriteAsync(context, ApiError.Overloaded, "Another check of the audit controls is in progress. Try again later.");
-            return;
-        }
-
-        ControlReport report;
+        if (await builder.ValidateArchiveRequestAsync(author.Actor, filter, cancellationToken) is { } refusal) return new(null, refusal);
+        if (!await _slot.WaitAsync(QueueTimeout, cancellationToken))
+            return EditResult<ControlReport>.FromRefusal(ApiError.Overloaded, "Another check of the audit controls is in progress. Try again later.");
         try
         {
             await using var archive = UnlinkedTempFile.Create();
-            await builder.WriteArchiveAsync(NamedResourceHelper.GetAuthor(context), archive, filter, now, m => m, context.RequestAborted);
-            report = EvaluateArchive(archive, filter);
+            await builder.WriteArchiveAsync(author, archive, filter, now, manifest => manifest, cancellationToken);
+            return new(EvaluateArchive(archive, filter));
         }
         finally
         {
             _slot.Release();
         }
-
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, report);
     }
 
     private ControlReport EvaluateArchive(FileStream archive, SessionFilter filter)

@@ -2,13 +2,13 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
+namespace Cavra.Actors.Application.Accounts;
 
 /// <summary>
 /// Redacts list entries that are outside a service account's environments. The result keeps identity and state but omits commands, output
 /// and free text. Fields are copied from an allow-list, so a new field is hidden by default.
 /// </summary>
-internal static class OutOfScopeRedactor
+public static class OutOfScopeRedactor
 {
     /// <summary>Placeholder for redacted text in fields that clients expect to have a value.</summary>
     public const string HiddenPlaceholder = "(hidden)";

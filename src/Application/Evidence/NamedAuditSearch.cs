@@ -2,10 +2,10 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Subjects;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Audit;
+namespace Cavra.Actors.Application.Evidence;
 
 /// <summary>Adds to each entry the name that its actor had at the time.</summary>
-internal sealed class NamedAuditSearch(IAuditSearch inner, IPersonNames names) : IAuditSearch
+public sealed class NamedAuditSearch(IAuditSearch inner, IPersonNames names) : IAuditSearch
 {
     public async Task<Page<AuditEntry>> SearchAsync(
         TenantId tenant, AuditFilter filter, int limit, string? cursor, CancellationToken cancellationToken)
