@@ -21,12 +21,14 @@ using Cavra.Actors.ApiHost.Endpoints.OnCall;
 using Cavra.Actors.ApiHost.Endpoints.Operations;
 using Cavra.Actors.ApiHost.Endpoints.People;
 using Cavra.Actors.ApiHost.Endpoints.Policy;
+using Cavra.Actors.ApiHost.Endpoints.Proposals;
 using Cavra.Actors.ApiHost.Endpoints.Retention;
 using Cavra.Actors.ApiHost.Endpoints.Runbooks;
 using Cavra.Actors.ApiHost.Endpoints.Schedules;
 using Cavra.Actors.ApiHost.Endpoints.SinglePerson;
 using Cavra.Actors.ApiHost.Endpoints.Sources;
 using Cavra.Actors.ApiHost.Endpoints.Statistics;
+using Cavra.Actors.ApiHost.Endpoints.Targets;
 using Cavra.Actors.ApiHost.Endpoints.Teams;
 using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Hosting.Health;
@@ -57,8 +59,9 @@ internal static class ApiFeatureExtensions
         .AddHookEndpoints()
         .AddInvestigationEndpoints()
         .AddOperationsEndpoints()
-        .AddPeopleEndpoints()
-        .AddPolicyEndpoints()
+        .AddProposalEndpoints()
+        .AddSingleton(typeof(TargetFinder<>))
+        .AddSingleton(typeof(TargetEndpoints<>))
         .AddTeamEndpoints()
         // These features have hosted services, which start in this order and stop in reverse order.
         .AddMcpEndpoints()
@@ -94,7 +97,6 @@ internal static class ApiFeatureExtensions
         routes.MapCloudEndpoints();
         routes.MapSourceEndpoints();
         routes.MapPeopleEndpoints();
-        routes.MapAccountRequestEndpoints();
         routes.MapHostCaEndpoints();
         routes.MapAccountEndpoints();
         routes.MapScheduleEndpoints();
@@ -110,6 +112,7 @@ internal static class ApiFeatureExtensions
         routes.MapConsoleSignIn();
         routes.MapStatisticsEndpoints();
         routes.MapPolicyEndpoints();
+        routes.MapProposalEndpoints();
         routes.MapTeamEndpoints();
         routes.MapAssuranceEndpoints();
         routes.MapWorkerPortEndpoints();

@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Domain.Proposals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Presets;
@@ -57,7 +58,7 @@ public sealed class PolicyPresetService(
 
         var outcome = await proposals.ProposePolicyAsync(author, switched, reason, cancellationToken);
         return outcome.Item is { } proposal
-            ? new(new(preset, PresetChoiceState.Proposed, proposal with { Data = null, Former = null }))
+            ? new(new(preset, PresetChoiceState.Proposed, proposals.ToReceipt(proposal)))
             : new(null, outcome.Refusal);
     }
 
@@ -66,9 +67,9 @@ public sealed class PolicyPresetService(
         var open = proposer.BuildProposal(author.Actor, chosen, PolicyData.Default, reason);
         var accepted = open with { State = ProposalState.Accepted, DecidedBy = open.ProposedBy, DecidedAt = open.ProposedAt, IsInitialChoice = true };
         var entry = author.CreateAuditEntry(
-            open.ProposedAt, "policy.preset", open.ProposalId, $"{PolicyProposer.DescribeChange(open)}, chosen by one admin in a new tenant");
+            open.ProposedAt, "policy.preset", open.ProposalId, $"{ProposalTraits.For(open).AuditDetail}, chosen by one admin in a new tenant");
         if (!await store.TryActivateAsync(accepted, entry)) return null;
         await acceptedPolicies.PublishChangeAsync(author.Actor.Tenant);
-        return accepted with { Data = null, Former = null };
+        return proposals.ToReceipt(accepted);
     }
 }

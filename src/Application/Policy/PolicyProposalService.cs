@@ -1,11 +1,11 @@
 using Cavra.Actors.Application.Proposals;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Hosts.Diffs;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Proposals;
-using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Subjects;
@@ -31,70 +31,66 @@ public sealed class PolicyProposalService(
     {
         if (proposed.DecisionRevision == policy.GetForTenant(author.Actor.Tenant).DecisionRevision)
             return EditResult<PolicyProposal>.ForInvalidField("data", "is identical to the active policy");
-        var refusal = RefuseIfPolicyIsInFile();
-        if (refusal is not null) return new(null, refusal);
-        var proposal = await proposer.CreateProposalAsync(author.Actor, proposed, reason, author.TraceId, skipIfDeclined: false, cancellationToken);
-        return proposal is null ? RefuseTooManyProposals(PolicyProposal.MaxOpenPerTenant) : new(proposal) { IsNew = true };
+        if (RefuseIfPolicyIsInFile() is { } refusal) return new(null, refusal);
+        return await proposer.ProposeAsync(author, proposed, reason, skipIfDeclined: false, cancellationToken);
     }
 
     /// <inheritdoc/>
-    protected override PolicyProposal Rebase(TenantId tenant, PolicyProposal proposal)
+    public override async Task<PolicyProposal?> PresentAsync(Actor reader, PolicyProposal proposal, CancellationToken cancellationToken)
     {
-        var current = policy.GetForTenant(tenant);
-        if (proposal.Replaces == current.Revision || proposal.GetSourceName() is not null) return proposal;
-        var former = PolicyData.LoadAllowingWarnings(proposal.Former ?? "", out _);
-        var proposed = PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _);
-        if (former is null || proposed is null || AccessListEditor.Rebase(former, proposed, current) is not { } merged) return proposal;
-        proposal = proposal with { Preset = null, Effects = null };
-        return proposal with { Revision = merged.Revision, Replaces = current.Revision, Data = merged.Text, Former = current.Text };
+        if (proposal.State != ProposalState.Open || proposal.Replaces != policy.GetForTenant(reader.Tenant).Revision) return proposal;
+        // Lists omit the text.
+        var text = proposal.Data ?? (await Store.FindAsync(reader.Tenant, proposal.ProposalId, cancellationToken))?.Data;
+        if (text is null || PolicyData.LoadAllowingWarnings(text, out _) is not { } proposed) return proposal;
+        return await proposer.AddWarningsAsync(reader.Tenant, proposal, proposed, cancellationToken);
     }
 
     /// <inheritdoc/>
-    protected override Task<EditResult<PolicyProposal>?> BeginAcceptanceAsync(
-        ChangeAuthor author, PolicyProposal proposal, string? notes, CancellationToken cancellationToken)
-    {
-        var refusal = author.IsConfirmedByOwner ? null : RefuseIfAuthor(author.Actor, proposal);
-        refusal ??= ValidateAcceptance(author.Actor, proposal);
-        return Task.FromResult(refusal is null ? null : new EditResult<PolicyProposal>(null, refusal));
-    }
+    public override PolicyProposal ToReceipt(PolicyProposal proposal) => proposal with { Data = null, Former = null };
 
     /// <inheritdoc/>
-    protected override AuditEntry CreateDecisionEntry(ChangeAuthor author, PolicyProposal decided, DateTimeOffset now)
-    {
-        var action = decided.State == ProposalState.Accepted ? "policy.accept" : "policy.decline";
-        return author.CreateAuditEntry(now, action, decided.ProposalId, PolicyProposer.DescribeChange(decided));
-    }
+    public override (string Title, string Change) DescribeChange(PolicyProposal proposal) =>
+        ("Change the policy", UnifiedDiff.FormatHunks(proposal.Former!, proposal.Data!, hasContext: true));
 
     /// <inheritdoc/>
-    protected override async Task<EditResult<PolicyProposal>> SaveDecisionAsync(
-        PolicyProposal decided, AuditEntry entry, CancellationToken cancellationToken)
+    protected override Refusal? CheckIndirectAuthor(Actor admin, PolicyProposal proposal)
     {
-        var outcome = await base.SaveDecisionAsync(decided, entry, cancellationToken);
-        if (decided.State == ProposalState.Accepted) await acceptedPolicies.PublishChangeAsync(entry.Tenant);
+        if (proposal.SourceEditors is not { } editors) return null;
+        if (!editors.Contains(admin.Person) && !editors.Contains(admin.Subject)) return null;
+        return Refusal.Create(
+            ApiError.SelfConfirm,
+            $"You created or changed the repository {proposal.GetSourceName()}, so you cannot accept its proposals. "
+                + $"Ask an admin other than {string.Join(", ", editors)}, "
+                + "or propose the same text with `cavra policy propose` and have another admin accept it.");
+    }
+
+    /// <summary>The store activates the policy in the transaction that saves the acceptance.</summary>
+    protected override async Task<EditResult<PolicyProposal>> AcceptAsync(
+        ChangeAuthor admin, PolicyProposal proposal, string? notes, CancellationToken cancellationToken)
+    {
+        if (RefuseIfPolicyIsInFile() is { } refusal) return new(null, refusal);
+        var tenant = admin.Actor.Tenant;
+        if (Rebase(proposal, policy.GetForTenant(tenant)) is not { } rebased) return new(null, PolicyChangedRefusal);
+        var outcome = await SaveDecisionAsync(admin, rebased, ProposalState.Accepted, notes);
+        await acceptedPolicies.PublishChangeAsync(tenant);
         if (outcome.Refusal is null) return outcome;
 
         // If the proposal is still open, another proposal was accepted first.
-        var current = await Store.FindAsync(entry.Tenant, decided.ProposalId, cancellationToken);
+        var current = await Store.FindAsync(tenant, proposal.ProposalId, cancellationToken);
         return current is { State: ProposalState.Open } ? new(null, PolicyChangedRefusal) : outcome;
     }
 
-    private static Refusal? RefuseIfAuthor(Actor actor, PolicyProposal proposal)
+    /// <summary>Returns the proposal as it applies to the active policy, or null if it conflicts with a change since it was made.</summary>
+    private static PolicyProposal? Rebase(PolicyProposal proposal, PolicyData current)
     {
-        if (actor.Person == proposal.ProposedFor) return Refusal.Create(ApiError.SelfConfirm, "Another admin must accept this proposal.");
-        if (proposal.SourceEditors is { } editors && (editors.Contains(actor.Person) || editors.Contains(actor.Subject)))
-        {
-            return Refusal.Create(
-                ApiError.SelfConfirm,
-                $"You created or changed the repository {proposal.GetSourceName()}, so you cannot accept its proposals. "
-                    + $"Ask an admin other than {string.Join(", ", editors)}, "
-                    + "or propose the same text with `cavra policy propose` and have another admin accept it.");
-        }
-
-        return null;
+        if (proposal.Replaces == current.Revision) return proposal;
+        if (proposal.GetSourceName() is not null) return null;
+        var former = PolicyData.LoadAllowingWarnings(proposal.Former ?? "", out _);
+        var proposed = PolicyData.LoadAllowingWarnings(proposal.Data ?? "", out _);
+        if (former is null || proposed is null || AccessListEditor.Rebase(former, proposed, current) is not { } merged) return null;
+        proposal = proposal with { Preset = null, Effects = null };
+        return proposal with { Revision = merged.Revision, Replaces = current.Revision, Data = merged.Text, Former = current.Text };
     }
-
-    private Refusal? ValidateAcceptance(Actor actor, PolicyProposal proposal) =>
-        RefuseIfPolicyIsInFile() ?? (proposal.Replaces == policy.GetForTenant(actor.Tenant).Revision ? null : PolicyChangedRefusal);
 
     private Refusal? RefuseIfPolicyIsInFile() =>
         policy.FilePath is { } file ? Refusal.Create(ApiError.PolicyInFile,

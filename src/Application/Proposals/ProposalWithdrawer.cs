@@ -1,5 +1,6 @@
 using Cavra.Actors.Access;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Domain.Proposals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Proposals;
@@ -18,27 +19,20 @@ public sealed class ProposalWithdrawer(
     /// <summary>Returns a description of each withdrawn proposal.</summary>
     public async Task<List<string>> WithdrawAsync(ChangeAuthor author, CancellationToken cancellationToken) =>
     [
-        .. await WithdrawAsync(policies, "policy.decline", author, cancellationToken),
-        .. await WithdrawAsync(runbooks, "runbook.proposal.decline", author, cancellationToken),
-        .. await WithdrawAsync(targets, "access.decline", author, cancellationToken),
-        .. await WithdrawAsync(users, "user.decline", author, cancellationToken),
+        .. await WithdrawAsync(policies, author, cancellationToken),
+        .. await WithdrawAsync(runbooks, author, cancellationToken),
+        .. await WithdrawAsync(targets, author, cancellationToken),
+        .. await WithdrawAsync(users, author, cancellationToken),
     ];
 
     /// <summary>Returns why the proposal can no longer be accepted, or null. The caller refreshes <paramref name="removals"/> first.</summary>
     internal static string? FindReason(IRemovedSubjects removals, TenantId tenant, Proposal proposal)
     {
-        // A repository's proposal for a target does not come from the person who set up the repository.
-        var owner = proposal switch
-        {
-            PolicyProposal policy => policy.ProposedFor,
-            UserProposal user => user.ProposedFor,
-            _ => null,
-        };
+        var owner = ProposalTraits.For(proposal).Owner;
         return removals.DescribeRemoval(tenant, proposal.ProposedBy, owner) is { } removal ? $"{removal} The proposal was withdrawn." : null;
     }
 
-    private async Task<List<string>> WithdrawAsync<T>(
-        IProposalStore<T> store, string auditAction, ChangeAuthor author, CancellationToken cancellationToken)
+    private async Task<List<string>> WithdrawAsync<T>(IProposalStore<T> store, ChangeAuthor author, CancellationToken cancellationToken)
         where T : Proposal
     {
         var tenant = author.Actor.Tenant;
@@ -53,6 +47,7 @@ public sealed class ProposalWithdrawer(
                 if (FindReason(removals, tenant, proposal) is not { } reason) continue;
                 var now = time.GetUtcNow();
                 var declined = proposal with { State = ProposalState.Declined, DecidedBy = author.Actor.Subject, DecidedAt = now, Notes = reason };
+                var auditAction = ProposalTraits.For(proposal).GetAuditAction(ProposalState.Declined);
                 if (await store.TrySaveDecisionAsync(declined, author.CreateAuditEntry(now, auditAction, proposal.ProposalId, reason)))
                     withdrawn.Add($"proposal {proposal.ProposalId} of {proposal.ProposedBy}");
             }

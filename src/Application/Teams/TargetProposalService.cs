@@ -5,7 +5,6 @@ using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Targets;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Proposals;
-using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Subjects;
@@ -19,31 +18,26 @@ public sealed class TargetProposalService(
     ISourceDirectory sources, IRemovedSubjects removals, TimeProvider time) : ProposalService<TargetProposal>(store, removals, time)
 {
     /// <inheritdoc/>
-    protected override async Task<EditResult<TargetProposal>?> BeginAcceptanceAsync(
-        ChangeAuthor author, TargetProposal proposal, string? notes, CancellationToken cancellationToken)
+    public override (string Title, string Change) DescribeChange(TargetProposal proposal) =>
+        ("Widen access", string.Join('\n', proposal.Targets.Select(target => $"{target.Effect}\n{target.Changes}")));
+
+    /// <summary>Whoever set up a repository chose where its inventory comes from. If it was deleted, that could be anyone.</summary>
+    protected override Refusal? CheckIndirectAuthor(Actor admin, TargetProposal proposal)
     {
-        if (!author.IsConfirmedByOwner && IsAuthor(author.Actor, proposal))
-            return EditResult<TargetProposal>.FromRefusal(ApiError.SelfConfirm, "Another admin must accept this proposal.");
-        if ((await policies.GetActivePolicyAsync(author.Actor.Tenant, cancellationToken)).Revision != proposal.PolicyRevision)
-            return EditResult<TargetProposal>.FromRefusal(ApiError.PolicyChanged, "The policy has changed since this proposal. Repeat the edit.");
-        var editor = editors.Single(candidate => candidate.Kind == proposal.Kind);
-        var refusal = await editor.ApplyProposalAsync(proposal, author);
-        return refusal is null ? null : new(null, refusal);
+        if (!proposal.ProposedBy.StartsWith(RunbookSource.SubjectPrefix, StringComparison.Ordinal)) return null;
+        var source = sources.GetItems(admin.Tenant).GetValueOrDefault(proposal.ProposedBy[RunbookSource.SubjectPrefix.Length..]);
+        return source is null || source.UpdatedBy == admin.Subject ? SelfConfirmRefusal : null;
     }
 
     /// <inheritdoc/>
-    protected override AuditEntry CreateDecisionEntry(ChangeAuthor author, TargetProposal decided, DateTimeOffset now)
+    protected override async Task<EditResult<TargetProposal>> AcceptAsync(
+        ChangeAuthor admin, TargetProposal proposal, string? notes, CancellationToken cancellationToken)
     {
-        var action = decided.State == ProposalState.Accepted ? "access.accept" : "access.decline";
-        return author.CreateAuditEntry(now, action, decided.ProposalId, decided.Reason);
-    }
-
-    // Whoever set up a repository chose where its inventory comes from. If it was deleted, that could be anyone.
-    private bool IsAuthor(Actor actor, TargetProposal proposal)
-    {
-        if (actor.Person == proposal.ProposedFor) return true;
-        if (!proposal.ProposedBy.StartsWith(RunbookSource.SubjectPrefix, StringComparison.Ordinal)) return false;
-        var source = sources.GetItems(actor.Tenant).GetValueOrDefault(proposal.ProposedBy[RunbookSource.SubjectPrefix.Length..]);
-        return source is null || source.UpdatedBy == actor.Subject;
+        var active = await policies.GetActivePolicyAsync(admin.Actor.Tenant, cancellationToken);
+        if (active.Revision != proposal.PolicyRevision)
+            return EditResult<TargetProposal>.FromRefusal(ApiError.PolicyChanged, "The policy has changed since this proposal. Repeat the edit.");
+        var editor = editors.Single(candidate => candidate.Kind == proposal.Kind);
+        if (await editor.ApplyProposalAsync(proposal, admin) is { } refusal) return new(null, refusal);
+        return await SaveDecisionAsync(admin, proposal, ProposalState.Accepted, notes);
     }
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Access;
+using Cavra.Actors.Application.Proposals;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.SinglePerson;
 using Cavra.Actors.Application.Targets;
@@ -52,14 +53,13 @@ public sealed class TargetProposer(
         // A person may ask again, but a periodic import must not reopen a declined proposal.
         if (stored is { State: not ProposalState.Open } && author.Actor.Ip is not null)
         {
-            proposal = proposal with { ProposalId = "acc-" + RandomNumberGenerator.GetHexString(12, lowercase: true) };
+            proposal = proposal with { ProposalId = ProposalOpener.CreateId("acc") };
             stored = null;
         }
 
         var cause = new RefusalCause(CauseKinds.WidensAccess) { Names = [.. targets.Select(target => target.Name)] };
         var problem = $"Not saved: {AccessDescriber.Summarize(cause.Names)}. {targets[0].Effect}";
-        var audit = author.CreateAuditEntry(proposal.ProposedAt, "access.propose", proposal.ProposalId, proposal.Reason);
-        if (stored is null && !await store.TryAddAsync(proposal, audit))
+        if (stored is null && await store.OpenAsync(author, proposal) is { Refusal: not null })
             return Refusal.Create(ApiError.TooManyProposals, $"{problem} Too many proposals are waiting for a decision.").WithCause(cause);
         var acceptor = await singlePerson.IsActiveAsync(author.Actor.Tenant) ? "You have no second admin, so you" : "A second admin";
         return Refusal.Create(ApiError.SecondAdminRequired, $"{problem} {acceptor} must accept the proposal {proposal.ProposalId}.")

@@ -71,7 +71,8 @@ public sealed class CommitImporter(
 
         if (proposed is null || proposed.Revision == policy.GetForTenant(source.Tenant).Revision) return new(result, hostCount);
         var reason = $"Commit {content.Commit.Id[..RunbookOrigin.ShortHashLength]} by {content.Commit.Author}: {content.Commit.Subject}";
-        var proposal = await proposer.CreateProposalAsync(author.Actor, proposed, reason, traceId: null, skipIfDeclined: true, cancellationToken)
+        var outcome = await proposer.ProposeAsync(author, proposed, reason, skipIfDeclined: true, cancellationToken);
+        var proposal = outcome.Item
             ?? throw new SourceException(
                 ApiError.TooManyProposals,
                 $"The runbooks were synced, but the policy was not: {PolicyProposal.MaxOpenPerTenant} policy proposals are already waiting for admin review.",

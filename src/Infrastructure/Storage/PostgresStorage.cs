@@ -104,7 +104,7 @@ public sealed partial class PostgresStorage : IAsyncDisposable
         ApprovalReader = new ApprovalReader(Database);
         Workers = new WorkerStore(Database);
         Runbooks = new RunbookStore(Database);
-        RunbookProposals = new ProposalStore<RunbookProposal>(Database, "runbook_proposals", RunbookProposal.MaxOpenPerTenant);
+        RunbookProposals = new ProposalStore<RunbookProposal>(Database, "runbook_proposals");
         PolicyProposals = new PostgresPolicyProposalStore(Database);
         FeatureFlags = new FeatureFlagStore(Database);
         Audit = new AuditLog(Database);
@@ -353,6 +353,6 @@ public sealed partial class PostgresStorage : IAsyncDisposable
         KubeClusters = new TargetRegistryStore<KubernetesCluster>(Database, "kube_inventories", "kube_clusters", "definition");
         Databases = new TargetRegistryStore<InventoryDatabase>(Database, "database_inventories", "inventory_databases", "definition");
         Clouds = new TargetRegistryStore<InventoryCloud>(Database, "cloud_inventories", "inventory_clouds", "definition");
-        TargetProposals = new ProposalStore<TargetProposal>(Database, "target_proposals", TargetProposal.MaxOpenPerTenant);
+        TargetProposals = new ProposalStore<TargetProposal>(Database, "target_proposals");
     }
 }

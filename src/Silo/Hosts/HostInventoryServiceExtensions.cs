@@ -43,5 +43,6 @@ internal static class HostInventoryServiceExtensions
         .AddRegistryDirectory(getReader)
         .AddSingleton<IInventorySource, InventorySource<T>>()
         .AddSingleton<TEditor>()
+        .AddSingleton<TargetEditor<T>>(provider => provider.GetRequiredService<TEditor>())
         .AddSingleton<ITargetProposalEditor>(provider => provider.GetRequiredService<TEditor>());
 }

@@ -1,11 +1,9 @@
-using System.Security.Cryptography;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.People;
 using Cavra.Actors.Application.Proposals;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Proposals;
-using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Subjects;
@@ -19,6 +17,9 @@ public sealed class UserProposalService(
     IProposalStore<UserProposal> store, IRegistryDirectory<BuiltInUser> users, IUserRoleReader roles, IServiceScopeFactory scopes,
     IRemovedSubjects removals, TimeProvider time) : ProposalService<UserProposal>(store, removals, time)
 {
+    private static readonly Refusal OwnResetRefusal =
+        UserChangePlanner.CreateConflict("This would sign you out before you get the link. Propose the reset yourself, for another admin to accept.");
+
     public static Refusal UsersExternalRefusal { get; } =
         Refusal.Create(ApiError.UsersExternal, "This server has no built-in accounts. Manage people and roles at its identity provider.");
 
@@ -33,7 +34,7 @@ public sealed class UserProposalService(
         if (repeated is not null) return new(repeated);
         var proposal = new UserProposal
         {
-            ProposalId = "usr-" + RandomNumberGenerator.GetHexString(12, lowercase: true),
+            ProposalId = ProposalOpener.CreateId("usr"),
             Action = change.Action,
             Reason = reason,
             Advice = UserChangeDescriber.Advise(change.Action, after),
@@ -43,57 +44,44 @@ public sealed class UserProposalService(
             Before = before,
             After = after,
         };
-        var entry = author.CreateAuditEntry(proposal.ProposedAt, "user.propose", proposal.ProposalId, reason);
-        return await Store.TryAddAsync(proposal, entry) ? new(proposal) : RefuseTooManyProposals(UserProposal.MaxOpenPerTenant);
+        return await Store.OpenAsync(author, proposal);
     }
 
     /// <inheritdoc/>
-    protected override Task<EditResult<UserProposal>?> BeginAcceptanceAsync(
-        ChangeAuthor author, UserProposal proposal, string? notes, CancellationToken cancellationToken) =>
-        Task.FromResult(CheckSecondAdmin(author, proposal) is { } refusal ? new EditResult<UserProposal>(null, refusal) : null);
+    public override (string Title, string Change) DescribeChange(UserProposal proposal) => (
+        $"Change the user {proposal.After.Name}",
+        $"Roles and groups: {string.Join(", ", proposal.After.Roles.Concat(proposal.After.Groups))}\n"
+            + "Another approver needs no confirmation from you, and another admin ends single-person mode for good.");
 
     /// <inheritdoc/>
-    protected override AuditEntry CreateDecisionEntry(ChangeAuthor author, UserProposal decided, DateTimeOffset now) =>
-        author.CreateAuditEntry(now, decided.State == ProposalState.Accepted ? "user.accept" : "user.decline", decided.ProposalId, decided.Reason);
+    protected override Refusal? CheckIndirectAuthor(Actor admin, UserProposal proposal) =>
+        users.Find(admin.Tenant, admin.Person)?.ProviderSubject == proposal.ProposedFor ? SelfConfirmRefusal : null;
 
     /// <inheritdoc/>
-    protected override async Task<EditResult<UserProposal>> SaveDecisionAsync(
-        UserProposal decided, AuditEntry entry, CancellationToken cancellationToken)
+    protected override async Task<EditResult<UserProposal>> AcceptAsync(
+        ChangeAuthor admin, UserProposal proposal, string? notes, CancellationToken cancellationToken)
     {
-        if (decided.State != ProposalState.Accepted) return await base.SaveDecisionAsync(decided, entry, cancellationToken);
+        if (proposal.Action == UserAction.Reset && proposal.After.Name == admin.Actor.Person) return new(null, OwnResetRefusal);
+        var tenant = admin.Actor.Tenant;
         await using var scope = scopes.CreateAsyncScope();
         if (scope.ServiceProvider.GetService<UserWriter>() is not { } writer) return new(null, UsersExternalRefusal);
         var planner = scope.ServiceProvider.GetRequiredService<UserChangePlanner>();
         await using var transaction = await writer.BeginAsync(cancellationToken);
-        var refusal = await CheckCurrentAsync(entry.Tenant, decided)
-            ?? await planner.CheckOtherUsersAsync(entry.Tenant, decided.After, cancellationToken);
+        var refusal = await CheckCurrentAsync(tenant, proposal) ?? await planner.CheckOtherUsersAsync(tenant, proposal.After, cancellationToken);
         if (refusal is not null) return new(null, refusal);
 
-        // The decision is saved first, so that a concurrent withdrawal or a crash cannot leave a change that nobody accepted.
-        var saved = await base.SaveDecisionAsync(decided, entry, cancellationToken);
-        if (saved.Refusal is not null) return saved;
-        var change = entry with
-        {
-            Action = UserWriter.GetAuditAction(decided.Action),
-            Object = decided.After.Name,
-            Detail = $"{decided.ProposalId} by {decided.ProposedBy}: {decided.Reason}",
-        };
-        await writer.SaveAsync(decided.Action, decided.After, change, isAgreed: true, CancellationToken.None);
-        await writer.CommitAsync(entry.Tenant);
+        // The decision is saved first, so that a concurrent withdrawal or a crash cannot leave a change that was never accepted.
+        var saved = await SaveDecisionAsync(admin, proposal, ProposalState.Accepted, notes);
+        if (saved.Item is not { DecidedAt: { } decidedAt }) return saved;
+        var detail = $"{proposal.ProposalId} by {proposal.ProposedBy}: {proposal.Reason}";
+        var entry = admin.CreateAuditEntry(decidedAt, UserWriter.GetAuditAction(proposal.Action), proposal.After.Name, detail);
+        await writer.SaveAsync(proposal.Action, proposal.After, entry, isAgreed: true, CancellationToken.None);
+        await writer.CommitAsync(tenant);
         return saved;
     }
 
     private static bool IsBasedOn(UserProposal proposal, BuiltInUser? user) =>
         proposal.Before?.Version == user?.Version && proposal.Before?.State == user?.State;
-
-    private Refusal? CheckSecondAdmin(ChangeAuthor author, UserProposal proposal)
-    {
-        var person = author.Actor.Person;
-        var isAuthor = person == proposal.ProposedFor || users.Find(author.Actor.Tenant, person)?.ProviderSubject == proposal.ProposedFor;
-        if (isAuthor && !author.IsConfirmedByOwner) return Refusal.Create(ApiError.SelfConfirm, "Another admin must accept this proposal.");
-        if (proposal.Action != UserAction.Reset || proposal.After.Name != person) return null;
-        return UserChangePlanner.CreateConflict("This would sign you out before you get the link. Propose the reset yourself, for another admin to accept.");
-    }
 
     private async Task<Refusal?> CheckCurrentAsync(TenantId tenant, UserProposal proposal)
     {

@@ -51,8 +51,10 @@ public sealed class SinglePersonTests(BuiltInAccountsFixture fixture) : IClassFi
     {
         var key = ArtifactTestSession.CreateBinaryContent("not a key"u8.ToArray());
         await Expect(_owner.SendAsync(HttpMethod.Put, "/api/v1/credentials/cred-ssh?scope=prod", key));
+        var policy = await PostAsync("policy/proposals", new { data = Policy, reason = "a test" });
+        // The host changes the proposal's warnings, which must not invalidate its confirmation.
         await Expect(PutHostAsync("web"));
-        await AcceptAsync("policy/proposals", (await PostAsync("policy/proposals", new { data = Policy, reason = "a test" })).Json, "+preset: team");
+        await AcceptAsync("policy/proposals", policy.Json, "+preset: team");
         await AcceptAsync("target-proposals", (await PutHostAsync("open")).ShouldBeProblem(409, "second_admin_required").Json, "web-1");
         const string source = """
             runbook_id: rb-restart

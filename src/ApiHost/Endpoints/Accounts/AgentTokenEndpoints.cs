@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.OnCall;
@@ -15,8 +14,6 @@ namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 internal sealed class AgentTokenEndpoints(
     IAgentTokenStore store, AccountTokenValidator accounts, IAuditLog auditLog, WallClock clock, TimeProvider time)
 {
-    private const int MaxNameLength = 64;
-
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(5);
 
     /// <summary>How long an expired token can still be renewed, as it must be after a laptop has slept.</summary>
@@ -27,57 +24,45 @@ internal sealed class AgentTokenEndpoints(
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/agent-tokens").RequireAuthorization(AccessPolicies.HumanOperator);
-        group.MapTypedPost("", IssueAsync, new RouteDoc("Issue a token with which an AI agent acts for you, without the admin role, for five minutes")
-        {
-            Status = 201,
-            Body = new("AgentTokenRequest", static body => ReadAgent(body)),
-            BodyExample = """{"agent":"claude"}""",
-            ErrorCodes = [ApiError.AgentsStopped],
-        });
-        group.MapTypedPost("/{id}/renew", RenewAsync, new RouteDoc("Make your AI agent's token last for five minutes from now"));
-        group.MapTypedDelete("/{id}", RevokeAsync, new RouteDoc("Revoke your AI agent's token"));
+        group.MapPost("", IssueAsync)
+            .WithSummary("Issue a token with which an AI agent acts for you, without the admin role, for five minutes")
+            .WithRequestExample("""{"agent":"claude"}""")
+            .WithStatus(201)
+            .ProducesErrors(ApiError.AgentsStopped);
+        group.MapPost("/{id}/renew", RenewAsync).WithSummary("Make your AI agent's token last for five minutes from now");
+        group.MapDelete("/{id}", RevokeAsync).WithSummary("Revoke your AI agent's token");
     }
 
-    private static string ReadAgent(JsonBody body) =>
-        body.ReadName("agent", "The name that records give the agent", MaxNameLength, required: true) ?? "";
-
-    private static string GetId(HttpContext context) => context.Request.RouteValues["id"] as string ?? "";
-
-    private async Task<ApiResult<AgentTokenAnswer>> IssueAsync(HttpContext context)
+    private async Task<ApiResult<AgentTokenAnswer>> IssueAsync(AgentTokenRequest request, ApiCaller caller, HttpContext context)
     {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return ApiResult<AgentTokenAnswer>.ProblemWritten;
-        var agent = ReadAgent(body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return ApiResult<AgentTokenAnswer>.ProblemWritten;
-        var person = AuthenticatedCaller.FromContext(context).Actor;
-        if (accounts.GetAiAgentStopError(person) is { } stopped)
+        if (accounts.GetAiAgentStopError(caller.Actor) is { } stopped)
             return Refusal.Create(stopped.Code, stopped.Problem);
 
         // The token would lose the owner, who could then approve the agent's runs.
-        if (person.Owner is not null)
+        if (caller.Actor.Owner is not null)
             return Refusal.Create(ApiError.PersonRequired, "Only a person's own login can issue a token for an AI agent.");
 
         // Store the token last, so that it never works without the audit entry.
-        var token = Describe(context, "at-" + RandomNumberGenerator.GetHexString(16, lowercase: true), agent);
-        await AuditAsync(context, "agent_token.issue", token);
+        var token = Describe(context, "at-" + RandomNumberGenerator.GetHexString(16, lowercase: true), request.Agent);
+        await AuditAsync(caller, "agent_token.issue", token);
         var secret = AgentTokenValidator.GenerateToken();
         await store.AddAsync(AccountTokenFormat.ComputeHash(secret), token, clock.Time.GetUtcNow() - RecordLifetime);
         context.Response.Headers.CacheControl = "no-store";
-        return new AgentTokenAnswer(token.Id, agent, token.ExpiresAt) { Secret = secret };
+        return new AgentTokenAnswer(token.Id, token.Agent, token.ExpiresAt) { Secret = secret };
     }
 
-    private async Task<ApiResult<AgentTokenAnswer>> RenewAsync(HttpContext context)
+    private async Task<ApiResult<AgentTokenAnswer>> RenewAsync(string id, HttpContext context)
     {
-        if (await store.RenewAsync(Describe(context, GetId(context), agent: "")) is not { } token)
+        if (await store.RenewAsync(Describe(context, id, agent: "")) is not { } token)
             return Unknown;
         return new AgentTokenAnswer(token.Id, token.Agent, token.ExpiresAt);
     }
 
-    private async Task<ApiResult<AgentTokenAnswer>> RevokeAsync(HttpContext context)
+    private async Task<ApiResult<AgentTokenAnswer>> RevokeAsync(string id, ApiCaller caller)
     {
-        if (await store.RemoveAsync(AuthenticatedCaller.FromContext(context).Actor, GetId(context)) is not { } token)
+        if (await store.RemoveAsync(caller.Actor, id) is not { } token)
             return Unknown;
-        await AuditAsync(context, "agent_token.revoke", token);
+        await AuditAsync(caller, "agent_token.revoke", token);
         return new AgentTokenAnswer(token.Id, token.Agent, clock.Time.GetUtcNow());
     }
 
@@ -88,11 +73,8 @@ internal sealed class AgentTokenEndpoints(
         return new(id, caller.Actor.Tenant, caller.Actor.Subject, agent, roles, caller.SignInId, clock.Time.GetUtcNow() + Lifetime);
     }
 
-    private Task AuditAsync(HttpContext context, string action, AgentToken token) => auditLog.WriteEntryAsync(
-        new(
-            time.GetUtcNow(), token.Subject, token.Tenant, action, token.Id, "ok", AuthenticatedCaller.GetClientIpAddress(context),
-            RequestTrace.GetOrCreate(context).TraceId, token.Agent),
-        CancellationToken.None);
+    private Task AuditAsync(ApiCaller caller, string action, AgentToken token) =>
+        auditLog.WriteEntryAsync(caller.ToAuthor().CreateAuditEntry(time.GetUtcNow(), action, token.Id, token.Agent), CancellationToken.None);
 }
 
 /// <summary>A token with which an AI agent acts for a person.</summary>

@@ -2,226 +2,101 @@ using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Accounts;
-using Cavra.Actors.Application.Approvals;
-using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.People;
 using Cavra.Actors.Application.Registries;
-using Cavra.Actors.Application.SinglePerson;
-using Cavra.Actors.Domain.Accounts;
-using Cavra.Actors.Identity;
-using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
-/// <summary>
-/// Endpoints for service accounts (docs/guides/sign-in.md). Any caller with read access can view accounts; only admins can change
-/// them.
-/// </summary>
+/// <summary>Endpoints for service accounts (docs/guides/sign-in.md). Any role can view accounts, and only admins can change them.</summary>
 internal sealed class ServiceAccountEndpoints(
-    IAccountStore store,
-    IAccountDirectory directory,
-    ServiceAccountEditor editor,
-    AccessRevoker revoker,
-    AccountTokenEndpoints tokenEndpoints,
-    PolicyDataProvider policy,
-    AccountOwnerChecker owners,
-    ApiSettings settings,
-    WallClock clock
-)
+    IAccountStore store, IAccountDirectory directory, ServiceAccountEditor editor, AccessRevoker revoker, AccountOwnerChecker owners,
+    ApiSettings settings)
 {
-    private static readonly RequestBodyDoc ReasonBodyDoc = new("AccountReason", static body => ReadReasonField(body));
-
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes
-            .MapGet("/api/v1/me", GetCurrentCallerAsync,
-                new RouteDoc("Get the authenticated user or service account. For a service account, the response includes its permissions") { ResponseType = typeof(MeAnswer) })
-            .RequireAuthorization(AccessPolicies.Read);
-        tokenEndpoints.Map(routes);
         var group = routes.MapGroup("/api/v1/accounts").RequireAuthorization(AccessPolicies.Read);
-        group.EnforceIfMatch(async context => (await FindAccountAsync(context))?.Version);
-        MapAccountEndpoints(group);
-        MapAiAgentEndpoints(group);
-    }
+        group.EnforceIfMatch(GetCurrentVersionAsync);
+        group.MapGet("", ListAsync).WithSummary("List service accounts, sorted by name");
+        group.MapGet("/{id}", GetAsync).WithSummary("Get a service account and its tokens. Token values are never returned");
+        group.MapGet("/{id}/owner", CheckOwnerAsync).WithSummary("Check whether a service account's owner is a known person");
+        group.MapGet("/agents", GetAgentStop).WithSummary("Check whether requests from AI agents are blocked, and why").WithQuery<NoQuery>();
 
-    private void MapAccountEndpoints(IEndpointRouteBuilder group)
-    {
-        group.MapGet("", ListAccountsAsync, new RouteDoc("List service accounts, sorted by name")
-        {
-            ResponseType = typeof(Page<ServiceAccount>),
-            QueryParameters = QueryParameterDoc.PagingParameters
-        });
-        group.MapGet("/{id}", GetAccountAsync,
-            new RouteDoc("Get a service account and its tokens. Token values are never returned") { ResponseType = typeof(ServiceAccount) });
-        group.MapTypedGet("/{id}/owner", CheckOwnerAsync, new RouteDoc("Check whether a service account's owner is a known person"));
-        group
-            .MapPut(
-                "/{id}",
-                PutAccountAsync,
-                new RouteDoc("Create or replace a service account. Existing tokens remain valid")
-                {
-                    ResponseType = typeof(ServiceAccount),
-                    Body = new(
-                        "AccountRequest", body => AccountRequestParser.ReadAccount("", body, Actor.ForSystem(new("")), clock.Time.GetUtcNow())),
-                    BodyExample = """{"kind":"agent","owner":"olga","runbooks":["rb-disk-*"],"environments":["dev"],"starts_per_day":20}""",
-                    ErrorCodes = [ApiError.VersionConflict, ApiError.AccountsFull],
-                }
-            )
-            .RequireAuthorization(AccessPolicies.Admin);
-        group
-            .MapDelete("/{id}", DeleteAccountAsync, new RouteDoc("Delete a service account and its tokens") { ResponseType = typeof(ServiceAccount) })
-            .RequireAuthorization(AccessPolicies.Admin);
-        group
-            .MapPost("/{id}/enable", EnableAccountAsync, new RouteDoc("Enable a service account") { ResponseType = typeof(ServiceAccount) })
-            .RequireAuthorization(AccessPolicies.Admin);
-        group
-            .MapPost(
-                "/{id}/disable",
-                DisableAccountAsync,
-                new RouteDoc("Disable a service account. Its tokens are rejected until it is enabled again, and its runs that have changed nothing are withdrawn")
-                {
-                    ResponseType = typeof(ServiceAccount),
-                    Body = ReasonBodyDoc,
-                    BodyExample = """{"reason":"token seen in a public log"}""",
-                }
-            )
-            .RequireAuthorization(AccessPolicies.Admin);
-    }
-
-    private void MapAiAgentEndpoints(IEndpointRouteBuilder group)
-    {
-        group.MapGet("/agents", GetAiAgentStopStatusAsync,
-            new RouteDoc("Check whether requests from AI agents are blocked, and why") { ResponseType = typeof(AgentStopAnswer) });
-        group.MapPost("/agents/stop", StopAiAgentsAsync, new RouteDoc("Block all requests from the tenant's AI agents. Their active runs continue")
-        {
-            ResponseType = typeof(AgentStopAnswer),
-            Body = ReasonBodyDoc,
-            BodyExample = """{"reason":"agents restart the same service repeatedly"}""",
-        }).RequireAuthorization(AccessPolicies.Admin);
-        group.MapPost("/agents/resume", ResumeAiAgentsAsync,
-            new RouteDoc("Allow requests from the tenant's AI agents again") { ResponseType = typeof(AgentStopAnswer) })
-            .RequireAuthorization(AccessPolicies.Admin);
-    }
-
-    private async Task GetCurrentCallerAsync(HttpContext context)
-    {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return;
-        var caller = AuthenticatedCaller.FromContext(context);
-        var actor = caller.Actor;
-        var account = ServiceAccount.GetAccountName(actor) is { } name
-            ? (await store.LoadRegistryAsync(actor.Tenant, context.RequestAborted)).Items.GetValueOrDefault(name)
-            : null;
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new MeAnswer
-        {
-            TicketUrl = settings.TicketUrl,
-            AllowsStandingApprovals = policy.GetForTenant(actor.Tenant).Settings.AllowsStandingApprovals,
-            SinglePerson = await context.RequestServices.GetRequiredService<SinglePersonMode>().IsActiveAsync(actor.Tenant),
-            ProposalProblem = await context.RequestServices.GetRequiredService<DeciderDirectory>()
-                .DescribeMissingAdminAsync(actor.Tenant, actor.Person),
-            Subject = actor.Subject,
-            Tenant = actor.Tenant.Value,
-            Roles = actor.Roles,
-            Source = actor.Source,
-            Owner = actor.Owner,
-            ExpiresAt = caller.TokenExpiresAt,
-            Account = account,
-        });
+        var admin = group.MapGroup("").RequireAuthorization(AccessPolicies.Admin);
+        admin.MapPut("/{id}", PutAsync)
+            .WithSummary("Create or replace a service account. Existing tokens remain valid")
+            .WithRequestExample("""{"kind":"agent","owner":"olga","runbooks":["rb-disk-*"],"environments":["dev"],"starts_per_day":20}""")
+            .ProducesErrors(ApiError.VersionConflict, ApiError.AccountsFull);
+        admin.MapDelete("/{id}", DeleteAsync).WithSummary("Delete a service account and its tokens");
+        admin.MapPost("/{id}/enable", EnableAsync).WithSummary("Enable a service account");
+        admin.MapPost("/{id}/disable", DisableAsync)
+            .WithSummary("Disable a service account. Its tokens are rejected until it is enabled again, and its runs that have changed nothing are withdrawn")
+            .WithRequestExample("""{"reason":"token seen in a public log"}""");
+        admin.MapPost("/agents/stop", StopAgentsAsync)
+            .WithSummary("Block all requests from the tenant's AI agents. Their active runs continue")
+            .WithRequestExample("""{"reason":"agents restart the same service repeatedly"}""");
+        admin.MapPost("/agents/resume", ResumeAgentsAsync).WithSummary("Allow requests from the tenant's AI agents again");
     }
 
     // Read from the store, not the cache: a token's last use and the count of starts in the past day change with every request.
-    private async Task ListAccountsAsync(HttpContext context) =>
-        await PaginationHelper.WritePageAsync(context,
-            (await store.LoadRegistryAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, context.RequestAborted)).Items.Values, a => a.Name);
+    private async Task<ApiResult<Page<ServiceAccount>>> ListAsync(Query<PageQuery> query, ApiCaller caller, CancellationToken token) =>
+        PaginationHelper.ToPage((await store.LoadRegistryAsync(caller.Tenant, token)).Items.Values, account => account.Name, query.Value);
 
-    private async Task GetAccountAsync(HttpContext context) =>
-        await NamedResourceHelper.WriteItemOrNotFoundAsync(context, await FindAccountAsync(context), "account");
+    private async Task<ApiResult<ServiceAccount>> GetAsync(string id, ApiCaller caller, CancellationToken token) =>
+        ApiResults.OrNotFound(await FindAsync(id, caller, token), "account");
 
-    private async Task<ServiceAccount?> FindAccountAsync(HttpContext context) =>
-        (await store.LoadRegistryAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, context.RequestAborted)).Items.GetValueOrDefault(
-            NamedResourceHelper.GetResourceName(context));
-
-    private async Task PutAccountAsync(HttpContext context)
+    private async Task<ApiResult<AccountOwner>> CheckOwnerAsync(string id, ApiCaller caller, CancellationToken token)
     {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var (account, isReadOnly, version) = AccountRequestParser.ReadAccount(
-            NamedResourceHelper.GetResourceName(context), body, AuthenticatedCaller.FromContext(context).Actor, clock.Time.GetUtcNow());
-        if (await FindOwnerErrorAsync(context, account.Owner) is { } error) body.Fail("owner", error);
-        if (await body.ValidateOrWriteProblemAsync(context))
-            await NamedResourceHelper.WriteEditResultAsync(
-                context, await editor.PutAccountAsync(account, NamedResourceHelper.GetAuthor(context, version), isReadOnly));
+        if (await FindAsync(id, caller, token) is not { } account) return NamedResourceHelper.CreateNotFound("account");
+        return new AccountOwner(account.Owner, settings.IsDevelopment ? null : await owners.FindWarningAsync(caller.Tenant, account.Owner));
     }
 
-    private async Task<string?> FindOwnerErrorAsync(HttpContext context, string owner)
+    private async Task<ApiResult<ServiceAccount>> PutAsync(
+        string id, AccountRequest request, RequestErrors errors, ApiCaller caller, CancellationToken token)
     {
-        var caller = AuthenticatedCaller.FromContext(context).Actor;
-        if (settings.IsDevelopment || owner == caller.Person || (await FindAccountAsync(context))?.Owner == owner) return null;
-        return await owners.FindErrorAsync(caller.Tenant, owner, hasProvider: !settings.HasOnlyBuiltInAccounts);
+        var account = request.ToAccount(id, caller.Actor);
+        if (await FindOwnerErrorAsync(account, caller, token) is { } error) errors.Fail("owner", error);
+        if (errors.HasErrors) return errors.ToRefusal();
+        return ApiResults.From(await editor.PutAccountAsync(account, caller.ToAuthor(request.Version), request.ReadOnly));
     }
 
-    private async Task<ApiResult<AccountOwner>> CheckOwnerAsync(HttpContext context)
+    private async Task<ApiResult<ServiceAccount>> DeleteAsync(string id, ApiCaller caller) =>
+        await RevokeAccessAsync(await editor.RemoveAccountAsync(id, caller.ToAuthor()), caller);
+
+    private async Task<ApiResult<ServiceAccount>> EnableAsync(string id, ApiCaller caller) =>
+        ApiResults.From(await editor.EnableAccountAsync(id, caller.ToAuthor()));
+
+    private async Task<ApiResult<ServiceAccount>> DisableAsync(string id, AccountReason request, ApiCaller caller) =>
+        await RevokeAccessAsync(await editor.DisableAccountAsync(id, request.Reason, caller.ToAuthor()), caller);
+
+    private ApiResult<AgentStopAnswer> GetAgentStop(ApiCaller caller) => AgentStopAnswer.FromStop(directory.GetAiAgentStop(caller.Tenant));
+
+    private async Task<ApiResult<AgentStopAnswer>> StopAgentsAsync(AccountReason request, ApiCaller caller) =>
+        AgentStopAnswer.FromStop(await editor.SetAiAgentStopAsync(request.Reason, caller.ToAuthor()));
+
+    private async Task<ApiResult<AgentStopAnswer>> ResumeAgentsAsync(ApiCaller caller) =>
+        AgentStopAnswer.FromStop(await editor.SetAiAgentStopAsync(null, caller.ToAuthor()));
+
+    private async Task<ApiResult<ServiceAccount>> RevokeAccessAsync(EditResult<ServiceAccount> removed, ApiCaller caller)
     {
-        if (await FindAccountAsync(context) is not { } account) return NamedResourceHelper.CreateNotFound("account");
-        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        return new AccountOwner(account.Owner, settings.IsDevelopment ? null : await owners.FindWarningAsync(tenant, account.Owner));
+        if (removed.Refusal is { } refusal) return refusal;
+        var revoked = await revoker.RevokeAsync(caller.ToAuthor(), CancellationToken.None);
+        return removed.Item! with { Ended = revoked.Ended, ContinuingRuns = revoked.ContinuingRuns };
     }
 
-    private async Task DeleteAccountAsync(HttpContext context) =>
-        await RevokeAndWriteAsync(
-            context, await editor.RemoveAccountAsync(NamedResourceHelper.GetResourceName(context), NamedResourceHelper.GetAuthor(context)));
-
-    private async Task EnableAccountAsync(HttpContext context) =>
-        await NamedResourceHelper.WriteEditResultAsync(
-            context, await editor.EnableAccountAsync(NamedResourceHelper.GetResourceName(context), NamedResourceHelper.GetAuthor(context)));
-
-    private async Task DisableAccountAsync(HttpContext context)
+    private async Task<string?> FindOwnerErrorAsync(ServiceAccount account, ApiCaller caller, CancellationToken token)
     {
-        if (await ReadReasonOrWriteProblemAsync(context) is { } reason)
-            await RevokeAndWriteAsync(context,
-                await editor.DisableAccountAsync(NamedResourceHelper.GetResourceName(context), reason, NamedResourceHelper.GetAuthor(context)));
+        if (settings.IsDevelopment || account.Owner == caller.Actor.Person) return null;
+        if ((await FindAsync(account.Name, caller, token))?.Owner == account.Owner) return null;
+        return await owners.FindErrorAsync(caller.Tenant, account.Owner, hasProvider: !settings.HasOnlyBuiltInAccounts);
     }
 
-    private async Task RevokeAndWriteAsync(HttpContext context, EditResult<ServiceAccount> removed)
-    {
-        if (removed is { Refusal: null, Item: { } account })
-        {
-            var revoked = await revoker.RevokeAsync(NamedResourceHelper.GetAuthor(context), CancellationToken.None);
-            removed = new(account with { Ended = revoked.Ended, ContinuingRuns = revoked.ContinuingRuns });
-        }
+    private async Task<long?> GetCurrentVersionAsync(HttpContext context) =>
+        (await FindAsync(NamedResourceHelper.GetResourceName(context), ApiCaller.From(context), context.RequestAborted))?.Version;
 
-        await NamedResourceHelper.WriteEditResultAsync(context, removed);
-    }
-
-    private async Task GetAiAgentStopStatusAsync(HttpContext context)
-    {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return;
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK,
-            AgentStopAnswer.FromStop(directory.GetAiAgentStop(AuthenticatedCaller.FromContext(context).Actor.Tenant)));
-    }
-
-    private async Task StopAiAgentsAsync(HttpContext context)
-    {
-        if (await ReadReasonOrWriteProblemAsync(context) is { } reason)
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK,
-                AgentStopAnswer.FromStop(await editor.SetAiAgentStopAsync(reason, NamedResourceHelper.GetAuthor(context))));
-    }
-
-    private async Task ResumeAiAgentsAsync(HttpContext context) =>
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK,
-            AgentStopAnswer.FromStop(await editor.SetAiAgentStopAsync(null, NamedResourceHelper.GetAuthor(context))));
-
-    private static async ValueTask<string?> ReadReasonOrWriteProblemAsync(HttpContext context)
-    {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return null;
-        var reason = ReadReasonField(body);
-        return await body.ValidateOrWriteProblemAsync(context) ? reason : null;
-    }
-
-    private static string? ReadReasonField(JsonBody body) =>
-        body.ReadMaskedString("reason", "The reason", ServiceAccountRules.MaxTextLength, required: true);
+    private async Task<ServiceAccount?> FindAsync(string name, ApiCaller caller, CancellationToken token) =>
+        (await store.LoadRegistryAsync(caller.Tenant, token)).Items.GetValueOrDefault(name);
 }

@@ -1,16 +1,8 @@
-using Cavra.Actors.ApiHost.Endpoints.Accounts;
-using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Endpoints.Targets;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
-using Cavra.Actors.Application.Databases;
-using Cavra.Actors.Application.Sessions;
-using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Application.Targets;
 using Cavra.Actors.Databases;
-using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Registries;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -22,61 +14,38 @@ namespace Cavra.Actors.ApiHost.Endpoints.Databases;
 internal sealed record DatabaseGrants(string Sql);
 
 /// <summary>The endpoints for the databases in the inventory (docs/guides/databases.md).</summary>
-internal sealed class DatabaseEndpoints(
-    IRegistryDirectory<InventoryDatabase> directory, DatabaseEditor editor, EnvironmentAuthorizer scope, CreateSessionHandler sessions,
-    AccessMapProvider access)
+internal static class DatabaseEndpoints
 {
-    private static readonly TargetRouteOptions<InventoryDatabase> Routes = new("/api/v1/databases", "database", "DatabaseRequest")
+    private static readonly TargetRouteOptions Options = new("/api/v1/databases", "database", "DatabaseRequest")
     {
         BodyExample = """{"environment":"dev","url":"postgresql://db-1/shop","read_credential":"db-shop-read","groups":["dba"]}""",
         PutErrorCodes =
-        [
-            ApiError.VersionConflict, ApiError.DatabasesFull, ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.JumpHostInvalid,
-        ],
+            [ApiError.VersionConflict, ApiError.DatabasesFull, ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.JumpHostInvalid],
         DeleteRemark = "Only the inventory entry is deleted, not its data or credentials",
     };
 
-    private readonly TargetEndpoints<InventoryDatabase> _targets = new(Routes, editor, directory, scope, access);
-
-    public void Map(IEndpointRouteBuilder routes)
+    public static void MapDatabaseEndpoints(this IEndpointRouteBuilder routes)
     {
-        var group = _targets.Map(routes);
-        group.MapTypedGet("/{id}/grants", GetGrantsAsync, new RouteDoc("Get the SQL that creates a database's read and write users"));
-        group.MapTypedPost("/{id}/check", StartCheckAsync, new RouteDoc(
-            "Test the connection to a database. Starts a read-only run that logs in as both users, and warns if the read user can write")
-        {
-            Status = 201,
-            Body = new("DatabaseCheck", static body => ReadTicket(body)),
-            BodyExample = """{"ticket_id":"OPS-12"}""",
-            ErrorCodes =
-                [ApiError.PolicyDenied, ApiError.QuorumUnsatisfiable, ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.DatabaseInvalid],
-        }).RequireAuthorization(AccessPolicies.Operator);
+        var group = routes.GetOrCreateEndpoints<TargetEndpoints<InventoryDatabase>>().Map<TargetQuery<InventoryDatabase>>(routes, Options);
+        group.MapGet("/{id}/grants", GetGrantsAsync).WithSummary("Get the SQL that creates a database's read and write users");
+        group.MapPost("/{id}/check", CheckAsync)
+            .WithSummary("Test the connection to a database. Starts a read-only run that logs in as both users, and warns if the read user can write")
+            .WithRequestExample(TargetCheckRequest.Example)
+            .WithStatus(201)
+            .ProducesErrors(
+                ApiError.PolicyDenied, ApiError.QuorumUnsatisfiable, ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.DatabaseInvalid)
+            .RequireAuthorization(AccessPolicies.Operator);
+        routes.GetOrCreateEndpoints<SqlResultEndpoints>().Map(routes);
     }
 
-    private static string ReadTicket(JsonBody body) =>
-        PlanRequestReader.ReadTicket(body, "The ticket to record the run under (default: DB-CHECK)") ?? "DB-CHECK";
-
-    private async Task<ApiResult<DatabaseGrants>> GetGrantsAsync(HttpContext context) =>
-        await _targets.Finder.FindOrWriteProblemAsync(context) is { } database
-            ? new DatabaseGrants(DatabaseGrantWriter.WriteScript(database))
-            : ApiResult<DatabaseGrants>.ProblemWritten;
-
-    private async Task<ApiResult<SessionView>> StartCheckAsync(HttpContext context)
+    private static async Task<ApiResult<DatabaseGrants>> GetGrantsAsync(
+        string id, ApiCaller caller, TargetFinder<InventoryDatabase> databases, CancellationToken token)
     {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null)
-            return ApiResult<SessionView>.ProblemWritten;
-        var ticket = ReadTicket(body);
-        if (!await body.ValidateOrWriteProblemAsync(context) || await _targets.Finder.FindOrWriteProblemAsync(context) is not { } database)
-            return ApiResult<SessionView>.ProblemWritten;
-        var request = new PlanRequest
-        {
-            Actor = AuthenticatedCaller.GetActorWithIpAddress(context),
-            TicketId = ticket,
-            EnvironmentProfile = EnvironmentProfileCatalog.GetAdHocProfile(database.Environment),
-            Command = new AdHocCommand(PlannedDatabase.CheckCommand) { Database = database.Name },
-        };
-        var origin = CreateSessionHandler.CreateOrigin(request.Actor, $"Check the connection to the database {database.Name}");
-        return await sessions.StartOrReplayAsync(context, new SessionStartRequest(request) { Origin = origin }, null);
+        var found = await databases.FindAsync(caller.Actor, id, token);
+        return ApiResults.From(found, database => new DatabaseGrants(DatabaseGrantWriter.WriteScript(database)));
     }
+
+    private static Task<ApiResult<SessionView>> CheckAsync(
+        string id, DatabaseCheck request, TargetEndpoints<InventoryDatabase> databases, HttpContext context) =>
+        databases.StartCheckAsync(id, TargetCheck.ForDatabase, request.TicketId, context);
 }

@@ -1,7 +1,9 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Databases;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
@@ -10,38 +12,37 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Databases;
 
+internal sealed record SqlResultQuery : IApiRequest
+{
+    [Range(1, SavedObject.MaxPerRun), Description("The page's number (default: 1)")]
+    public int Page { get; init; } = 1;
+
+    [Description("Whether to get the result of the step's rollback")]
+    public bool Rollback { get; init; }
+}
+
 /// <summary>The only endpoint that returns values from a database.</summary>
 internal sealed class SqlResultEndpoints(
     RequestSessionResolver sessions, SqlResultService results, PreviewRowAuthorizer previews, IRegistryDirectory<InventoryDatabase> databases)
 {
-    public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapTypedGet("/api/v1/executions/{id}/steps/{step}/result", GetPageAsync, new RouteDoc(
-            "Get the rows and messages that a database returned to a step. Only the database's groups, the run's approvers and auditors can")
-        {
-            QueryParameters =
-            [
-                new("page", "The page's number (default: 1)", Schema: QueryParameterDoc.IntegerSchema),
-                new("rollback", "Whether to get the result of the step's rollback", Schema: QueryParameterDoc.BooleanSchema),
-            ],
-            ErrorCodes = [ApiError.DatabaseForbidden, ApiError.NoResult, ApiError.NoSuchStep, ApiError.SessionArchived],
-        }).RequireAuthorization(AccessPolicies.Read);
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/executions/{id}/steps/{step}/result", GetPageAsync)
+        .WithSummary("Get the rows and messages that a database returned to a step. Only the database's groups, the run's approvers and auditors can")
+        .ProducesErrors(ApiError.DatabaseForbidden, ApiError.NoResult, ApiError.NoSuchStep, ApiError.SessionArchived)
+        .RequireAuthorization(AccessPolicies.Read);
 
-    private async Task<ApiResult<SqlResultPage>> GetPageAsync(HttpContext context)
+    private async Task<ApiResult<SqlResultPage>> GetPageAsync(Query<SqlResultQuery> query, ApiCaller caller, HttpContext context)
     {
-        var query = new QueryParameterReader(context);
-        var page = (int)(query.GetInteger("page", null, 1, SavedObject.MaxPerRun) ?? 1);
-        var isRollback = query.GetBoolean("rollback");
-        if (!await query.ValidateOrWriteProblemAsync() || await RequestSessionResolver.GetPositionOrWriteNotFoundAsync(context) is not { } position
+        if (await RequestSessionResolver.GetPositionOrWriteNotFoundAsync(context) is not { } position
             || await sessions.GetStepOrWriteProblemAsync(context, position) is not { } step
             || await sessions.GetBriefViewOrWriteNotFoundAsync(context) is not { } run)
             return ApiResult<SqlResultPage>.ProblemWritten;
-        var reader = NamedResourceHelper.GetAuthor(context);
-        var result = await results.ReadPageAsync(databases, reader, position.Session, step, page, isRollback, run.Grant, context.RequestAborted);
+        var page = query.Value.Page;
+        var result = await results.ReadPageAsync(
+            databases, caller.ToAuthor(), position.Session, step, page, query.Value.Rollback, run.Grant, context.RequestAborted);
         context.Response.Headers.CacheControl = "no-store";
-        if (result.Item is null || await previews.CanSeeRowsAsync(reader.Actor, run, step, context.RequestAborted))
-            return new() { Body = result.Item, Refusal = result.Refusal };
-        return page == 1
-            ? new() { Body = PreviewRowAuthorizer.WithholdRows(result.Item) }
-            : new() { Refusal = Refusal.Create(ApiError.DatabaseForbidden, PreviewRowAuthorizer.Notice) };
+        if (result.Item is not { } rows) return result.Refusal!;
+        if (await previews.CanSeeRowsAsync(caller.Actor, run, step, context.RequestAborted)) return rows;
+        if (page > 1) return Refusal.Create(ApiError.DatabaseForbidden, PreviewRowAuthorizer.Notice);
+        return PreviewRowAuthorizer.WithholdRows(rows);
     }
 }

@@ -1,121 +1,63 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
-using Cavra.Actors.Application.Teams;
+using Cavra.Actors.ApiHost.Http.Requests;
+using Cavra.Actors.Application.Notifications;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Notifications;
 
+internal sealed record NotificationQuery : PageQuery
+{
+    [AllowedValues("pending", "delivered", "dead", "all"), Description("Filter by state (default: all)")]
+    public string State { get; init; } = "all";
+
+    [Description("Filter by connector")]
+    public string? Connector { get; init; }
+}
+
 /// <summary>The endpoints that list and resend outgoing notifications, including dead letters.</summary>
 internal sealed class NotificationEndpoints(
-    INotificationLog notificationLog, IdempotentRequestExecutor requests, RunAudience audience, TimeProvider time)
+    INotificationLog log, IdempotentRequestExecutor requests, NotificationRedactor redactor, TimeProvider time)
 {
+    private static readonly Refusal NotFound = Refusal.Create(ApiError.NotFound, "The notification was not found.");
+
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/notifications").RequireAuthorization(AccessPolicies.Admin);
-        group.MapGet(
-            "",
-            ListNotificationsAsync,
-            new RouteDoc("List notifications sent to connectors, newest first")
-            {
-                ResponseType = typeof(Page<NotificationView>),
-                QueryParameters =
-                [
-                    new("state", "Filter by state (default: all)", Schema: QueryParameterDoc.CreateEnumSchema("pending, delivered, dead, all")),
-                    new("connector", "Filter by connector"),
-                    .. QueryParameterDoc.PagingParameters,
-                ],
-            }
-        );
-        group.MapPost(
-            "/{id}/resend",
-            ResendNotificationAsync,
-            new RouteDoc("Resend a notification, regardless of its state")
-            {
-                ResponseType = typeof(NotificationView),
-                Body = RequestBodyDoc.Empty,
-                BodyExample = "{}",
-                SupportsIdempotencyKey = true,
-            }
-        );
+        group.MapGet("", ListAsync).WithSummary("List notifications sent to connectors, newest first");
+        group.MapPost("/{id}/resend", ResendAsync)
+            .WithSummary("Resend a notification, regardless of its state")
+            .AcceptsEmptyBody()
+            .WithIdempotencyKey();
     }
 
-    private async Task ListNotificationsAsync(HttpContext context)
-    {
-        var query = new QueryParameterReader(context);
-        var state = query.ReadText("state") ?? "all";
-        if (state is not ("pending" or "delivered" or "dead" or "all")) query.Fail<string>("state", "must be one of pending, delivered, dead, all");
-        var connector = query.ReadText("connector");
-        var (limit, cursor) = (query.Limit, query.Cursor);
-        if (!await query.ValidateOrWriteProblemAsync()) return;
-        await PaginationHelper.WritePageAsync(context, async () =>
+    private Task<ApiResult<Page<NotificationView>>> ListAsync(Query<NotificationQuery> query, ApiCaller caller, CancellationToken token) =>
+        PaginationHelper.ReadPageAsync(async () =>
         {
-            var page = await notificationLog.ListNotificationsAsync(
-                AuthenticatedCaller.FromContext(context).Actor.Tenant, state, connector, limit, cursor, context.RequestAborted);
-            var items = new List<NotificationView>();
-            foreach (var item in page.Items) items.Add(await HideRestrictedAsync(context, item));
+            var filter = query.Value;
+            var page = await log.ListNotificationsAsync(caller.Tenant, filter.State, filter.Connector, filter.Limit, filter.Cursor, token);
+            List<NotificationView> items = [];
+            foreach (var item in page.Items) items.Add(await redactor.RedactAsync(caller.Actor, item, token));
             return page with { Items = [.. items] };
         });
-    }
 
-    private async Task ResendNotificationAsync(HttpContext context)
+    private async Task<ApiResult<NotificationView>> ResendAsync(string id, ApiCaller caller, HttpContext context, CancellationToken token)
     {
-        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
-        if (body is null) return;
-        var key = IdempotencyKeyReader.ReadFromRequest(context, body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        var idText = context.Request.RouteValues["id"] as string;
-        if (!long.TryParse(idText, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
+        if (!long.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var number)) return NotFound;
+        return await requests.ExecuteAsync<NotificationView>(context, async () =>
         {
-            await WriteNotFoundAsync(context);
-            return;
-        }
-
-        var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), $"POST {context.Request.Path}");
-        await requests.ExecuteOrReplayAsync(context, actor.Tenant, mark, checkStoreFirst: true, async _ =>
-        {
-            var audit = new AuditEntry(
-                time.GetUtcNow(),
-                actor.Subject,
-                actor.Tenant,
-                "notification.resend",
-                $"notification:{id}",
-                "ok",
-                actor.Ip,
-                RequestTrace.GetOrCreate(context).TraceId
-            );
-            if (
-                await notificationLog.ResendNotificationAsync(actor.Tenant, id, audit, mark,
-                    async view => Encoding.UTF8.GetString(ApiResponseWriter.SerializeToUtf8Bytes(await HideRestrictedAsync(context, view))),
-                    context.RequestAborted) is
-                { } notification
-            )
-                await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, await HideRestrictedAsync(context, notification));
-            else await WriteNotFoundAsync(context);
-            return true;
+            // The log stores the response with the change, so that a crash between them cannot send the notification twice.
+            var audit = caller.ToAuthor().CreateAuditEntry(time.GetUtcNow(), "notification.resend", $"notification:{number}", null);
+            if (await log.ResendNotificationAsync(caller.Tenant, number, audit, caller.Idempotency, SerializeAsync, token) is not { } resent)
+                return NotFound;
+            return await redactor.RedactAsync(caller.Actor, resent, token);
         });
+
+        async Task<string> SerializeAsync(NotificationView view) =>
+            Encoding.UTF8.GetString(ApiResponseWriter.SerializeToUtf8Bytes(await redactor.RedactAsync(caller.Actor, view, token)));
     }
-
-    /// <summary>An admin manages all deliveries, but sees nothing of another team's run, and no private command.</summary>
-    private async Task<NotificationView> HideRestrictedAsync(HttpContext context, NotificationView view)
-    {
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        if (view.SessionId is not { } session)
-            return view;
-        if (await audience.IsPrivateAsync(actor.Tenant, session, context.RequestAborted))
-            view = view with { Title = null };
-        if (await audience.CanViewAsync(actor.Tenant, session, actor.Roles, context.RequestAborted))
-            return view;
-
-        // The error of a failed ticket search names the ticket.
-        var error = view.LastStatus == StatusCodes.Status404NotFound ? "HTTP 404" : view.LastError;
-        return view with { SessionId = null, ApprovalId = null, TicketId = null, Title = null, LastError = error };
-    }
-
-    private static Task WriteNotFoundAsync(HttpContext context) =>
-        ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The notification was not found.");
 }

@@ -1,6 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.People;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Schedules;
@@ -46,32 +46,32 @@ internal sealed class UserEndpoints(
     IRegistryDirectory<BuiltInUser> users, RootKey rootKey, DeniedRequestAuditor denials, ScheduleBlockFinder blocks,
     ExternalProvider? provider = null)
 {
-    private const string ReasonSchema = "UserReason";
     private const string ReasonExample = """{"reason":"HR-204"}""";
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapTypedGet("/api/v1/users", ListUsersAsync, new RouteDoc("List the users who have built-in accounts"))
-            .RequireAuthorization(AccessPolicies.AdminOrAuditor);
+        routes.MapGet("/api/v1/users", ListAsync)
+            .WithSummary("List the users who have built-in accounts")
+            .RequireAuthorization(AccessPolicies.AdminOrAuditor)
+            .WithQuery<NoQuery>();
         var group = routes.MapGroup("/api/v1/users").RequireAuthorization(AccessPolicies.HumanAdmin);
-        MapChange(group, UserAction.Invite, "Add a user, or propose it", "NewUser", """{"name":"carol@example.com","roles":["approver"]}""");
-        MapChange(group, UserAction.Edit, "Change a user's roles and groups, or propose it", "UserEdit", """{"add_groups":["dba"]}""");
-        group.MapTypedGet("/{id}/removal", PreviewRemovalAsync, new RouteDoc("List the schedules that disabling a user would stop"));
-        MapChange(group, UserAction.Disable, "Disable a user, and end their requests, tokens, streams and grants");
-        MapChange(group, UserAction.Enable, "Enable a disabled user, or propose it");
-        MapChange(group, UserAction.Reset, "Replace a user's sign-in with a new invitation, or propose it");
-        MapChange(group, UserAction.Confirm, "Confirm that a user is not the admin who invited them, or propose it");
-        MapChange(group, UserAction.Link, "Propose linking a user to their identity at the provider", "UserLink", """{"provider_subject":"00u1a2b3"}""");
-        group.MapTypedPost("/{id}/invitation", IssueInvitationAsync, new RouteDoc("Get a user's invitation link, once, as the admin in invited_by")
-        {
-            ErrorCodes = [ApiError.UserConflict],
-        });
-        routes.MapTypedPost("/api/v1/user-recoveries", RecoverAsync, new RouteDoc("Reset and enable a user, with the key that only root on the server can read")
-        {
-            Body = new("UserRecoveryRequest", static body => UserRequestReader.ReadRecovery(body)),
-            BodyExample = """{"name":"bob@example.com","reason":"lost phone"}""",
-            ErrorCodes = [ApiError.Unauthorized, ApiError.NotFound, ApiError.UserConflict, ApiError.UsersExternal],
-        }).AllowAnonymous();
+        MapChange<NewUser>(group, UserAction.Invite, "Add a user, or propose it", """{"name":"carol@example.com","roles":["approver"]}""");
+        MapChange<UserEdit>(group, UserAction.Edit, "Change a user's roles and groups, or propose it", """{"add_groups":["dba"]}""");
+        MapChange<UserReason>(group, UserAction.Disable, "Disable a user, and end their requests, tokens, streams and grants");
+        MapChange<UserReason>(group, UserAction.Enable, "Enable a disabled user, or propose it");
+        MapChange<UserReason>(group, UserAction.Reset, "Replace a user's sign-in with a new invitation, or propose it");
+        MapChange<UserReason>(group, UserAction.Confirm, "Confirm that a user is not the admin who invited them, or propose it");
+        MapChange<UserLink>(group, UserAction.Link, "Propose linking a user to their identity at the provider", """{"provider_subject":"00u1a2b3"}""");
+        group.MapGet("/{id}/removal", PreviewRemovalAsync).WithSummary("List the schedules that disabling a user would stop").WithQuery<NoQuery>();
+        group.MapPost("/{id}/invitation", IssueInvitationAsync)
+            .WithSummary("Get a user's invitation link, once, as the admin in invited_by")
+            .ProducesErrors(ApiError.UserConflict);
+        routes.MapPost("/api/v1/user-recoveries", RecoverAsync)
+            .WithSummary("Reset and enable a user, with the key that only root on the server can read")
+            .WithRequestExample("""{"name":"bob@example.com","reason":"lost phone"}""")
+            .ProducesErrors(ApiError.Unauthorized, ApiError.NotFound, ApiError.UserConflict, ApiError.UsersExternal)
+            .AllowAnonymous()
+            .WithGuard(CheckRootKey);
     }
 
     private static ApiResult<InvitationAnswer> ToAnswer(HttpContext context, string name, EditResult<InvitationLink> issued)
@@ -81,79 +81,69 @@ internal sealed class UserEndpoints(
         return new InvitationAnswer(name, link.Url, link.ExpiresAt);
     }
 
-    private void MapChange(RouteGroupBuilder group, UserAction action, string summary, string schema = ReasonSchema, string example = ReasonExample)
+    private void MapChange<TRequest>(RouteGroupBuilder group, UserAction action, string summary, string example = ReasonExample)
+        where TRequest : UserReason
     {
         var pattern = action == UserAction.Invite ? "" : "/{id}/" + action.ToWireName();
-        group.MapTypedPost(pattern, context => ChangeAsync(context, action), new RouteDoc(summary)
-        {
-            Body = new(schema, body => UserRequestReader.ReadChange(body, action, "")),
-            BodyExample = example,
-            ErrorCodes = [ApiError.UserConflict, ApiError.UsersExternal, ApiError.TooManyProposals],
-        });
+        group.MapPost(pattern, (TRequest request, ApiCaller caller, HttpContext context) => ChangeAsync(action, request, caller, context))
+            .WithSummary(summary)
+            .WithRequestExample(example)
+            .AllowEmptyBody()
+            .ProducesErrors(ApiError.UserConflict, ApiError.UsersExternal, ApiError.TooManyProposals);
     }
 
-    private async Task<ApiResult<UserList>> ListUsersAsync(HttpContext context)
+    private Refusal? CheckRootKey(HttpContext context)
     {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return ApiResult<UserList>.ProblemWritten;
+        if (rootKey.IsPresentedBy(context.Request)) return null;
+        denials.RecordUnauthenticated(context);
+        return Refusal.Create(ApiError.Unauthorized, "Only root on the server can recover a user.");
+    }
+
+    private async Task<ApiResult<UserList>> ListAsync(ApiCaller caller, HttpContext context, CancellationToken token)
+    {
         if (provider is null) return new UserList([], IsEnabled: false, null);
-        await users.RefreshAsync(context.RequestAborted);
-        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        var items = users.GetItems(tenant).Values;
+        await users.RefreshAsync(token);
+        var items = users.GetItems(caller.Tenant).Values;
         var credentials = ActivatorUtilities.CreateInstance<UserCredentialReader>(context.RequestServices);
         return new UserList([.. items.OrderBy(user => user.Name, StringComparer.Ordinal)], IsEnabled: true, provider.Issuer)
         {
-            WithPassword = [.. await credentials.ListWithPasswordAsync(tenant.Value, context.RequestAborted)],
-            ExpiredInvitations = [.. await credentials.ListExpiredInvitationsAsync(tenant.Value, context.RequestAborted)],
+            WithPassword = [.. await credentials.ListWithPasswordAsync(caller.Tenant.Value, token)],
+            ExpiredInvitations = [.. await credentials.ListExpiredInvitationsAsync(caller.Tenant.Value, token)],
         };
     }
 
-    private async Task<ApiResult<UserChangeOutcome>> ChangeAsync(HttpContext context, UserAction action)
+    private async Task<ApiResult<UserChangeOutcome>> ChangeAsync(UserAction action, UserReason request, ApiCaller caller, HttpContext context)
     {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
-        if (body is null) return ApiResult<UserChangeOutcome>.ProblemWritten;
-        var change = UserRequestReader.ReadChange(body, action, UserRequestReader.GetName(context));
-        if (!await body.ValidateOrWriteProblemAsync(context)) return ApiResult<UserChangeOutcome>.ProblemWritten;
         if (provider is null) return action == UserAction.Invite ? UserProposalService.UsersExternalRefusal : UserChangePlanner.NotFound;
+        var change = request.ApplyTo(new(action, NamedResourceHelper.GetResourceName(context).ToLowerInvariant()));
         var editor = context.RequestServices.GetRequiredService<UserEditor>();
-        var outcome = await editor.ChangeAsync(NamedResourceHelper.GetAuthor(context), change, context.RequestAborted);
+        var outcome = await editor.ChangeAsync(caller.ToAuthor(), change, context.RequestAborted);
         if (outcome.Item is not { } done) return outcome.Refusal!;
         if (action != UserAction.Disable) return done;
-        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        return done with { BlockedSchedules = await blocks.ListAsync(tenant, leaving: null, context.RequestAborted) };
+        return done with { BlockedSchedules = await blocks.ListAsync(caller.Tenant, leaving: null, context.RequestAborted) };
     }
 
-    private async Task<ApiResult<UserRemovalPreview>> PreviewRemovalAsync(HttpContext context)
+    private async Task<ApiResult<UserRemovalPreview>> PreviewRemovalAsync(string id, ApiCaller caller, CancellationToken token)
     {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return ApiResult<UserRemovalPreview>.ProblemWritten;
-        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
-        await users.RefreshAsync(context.RequestAborted);
-        if (users.Find(tenant, UserRequestReader.GetName(context)) is not { } user) return UserChangePlanner.NotFound;
-        return new UserRemovalPreview(await blocks.ListAsync(tenant, user.Name, context.RequestAborted));
+        await users.RefreshAsync(token);
+        if (users.Find(caller.Tenant, id.ToLowerInvariant()) is not { } user) return UserChangePlanner.NotFound;
+        return new UserRemovalPreview(await blocks.ListAsync(caller.Tenant, user.Name, token));
     }
 
-    private async Task<ApiResult<InvitationAnswer>> IssueInvitationAsync(HttpContext context)
+    private async Task<ApiResult<InvitationAnswer>> IssueInvitationAsync(string id, ApiCaller caller, HttpContext context)
     {
-        var name = UserRequestReader.GetName(context);
+        var name = id.ToLowerInvariant();
         if (provider is null || !UserAccount.IsValidName(name)) return UserChangePlanner.NotFound;
         var issuer = context.RequestServices.GetRequiredService<InvitationIssuer>();
-        return ToAnswer(context, name, await issuer.IssueAsync(NamedResourceHelper.GetAuthor(context), name, context.RequestAborted));
+        return ToAnswer(context, name, await issuer.IssueAsync(caller.ToAuthor(), name, context.RequestAborted));
     }
 
-    private async Task<ApiResult<InvitationAnswer>> RecoverAsync(HttpContext context)
+    private async Task<ApiResult<InvitationAnswer>> RecoverAsync(UserRecoveryRequest request, HttpContext context)
     {
-        if (!rootKey.IsPresentedBy(context.Request))
-        {
-            denials.RecordUnauthenticated(context);
-            return Refusal.Create(ApiError.Unauthorized, "Only root on the server can recover a user.");
-        }
-
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return ApiResult<InvitationAnswer>.ProblemWritten;
-        var request = UserRequestReader.ReadRecovery(body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return ApiResult<InvitationAnswer>.ProblemWritten;
         if (provider is null) return UserProposalService.UsersExternalRefusal;
+        var recovery = request.ToRecovery();
         var issued = await context.RequestServices.GetRequiredService<UserRecoveryService>().RecoverAsync(
-            request, AuthenticatedCaller.GetClientIpAddress(context), RequestTrace.GetOrCreate(context).TraceId, context.RequestAborted);
-        return ToAnswer(context, request.Name, issued);
+            recovery, AuthenticatedCaller.GetClientIpAddress(context), RequestTrace.GetOrCreate(context).TraceId, context.RequestAborted);
+        return ToAnswer(context, recovery.Name, issued);
     }
 }

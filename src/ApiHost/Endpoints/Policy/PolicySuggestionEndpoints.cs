@@ -1,7 +1,7 @@
 using Cavra.Actors.ApiHost.Endpoints.Investigations;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Identity;
@@ -18,73 +18,58 @@ namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 /// <summary>Handles <c>POST /api/v1/policy/suggest</c>, which returns the policy entries that commands need. Nothing is saved.</summary>
 internal sealed class PolicySuggestionEndpoints(
     IGrainFactory grains, PolicyDataProvider policy, IInvestigationStore investigations, NotebookService notebooks,
-    RunAuthorizer access,
-    RedactionRules redaction)
+    RunAuthorizer access, RedactionRules redaction)
 {
     private const int MaxBlocks = 200;
 
-    public void Map(IEndpointRouteBuilder routes) => routes
-        .MapPost(
-            "/api/v1/policy/suggest",
-            SuggestAsync,
-            new RouteDoc("Suggest the minimal policy rules needed to allow a runbook, a Markdown page or a command. Nothing is saved")
-            {
-                ResponseType = typeof(PolicySuggestionResponse),
-                Body = new("PolicySuggestionRequest", static body => PolicySuggestionRequest.Read(body, Actor.ForSystem(new("nobody")))),
-                BodyExample = """{"runbook_id":"rb-disk-pressure","environment_profile":"prod-standard"}""",
-                ErrorCodes = [ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand],
-            })
+    public void Map(IEndpointRouteBuilder routes) => routes.MapPost("/api/v1/policy/suggest", SuggestAsync)
+        .WithSummary("Suggest the minimal policy rules needed to allow a runbook, a Markdown page or a command. Nothing is saved")
+        .WithRequestExample("""{"runbook_id":"rb-disk-pressure","environment_profile":"prod-standard"}""")
+        .ProducesErrors(ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand)
         .RequireAuthorization(AccessPolicies.Admin);
 
-    private async Task SuggestAsync(HttpContext context)
+    private async Task<ApiResult<PolicySuggestionResponse>> SuggestAsync(
+        PolicySuggestionRequest request, RequestErrors errors, ApiCaller caller, CancellationToken token)
     {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var request = PolicySuggestionRequest.Read(body, AuthenticatedCaller.FromContext(context).Actor);
-        request.ValidateSubject(body);
-        if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        var reply = request.Command.Text.Length > 0 ? await PlanCommandAsync(request, context.RequestAborted) : await PlanDocumentAsync(request);
-        if (reply.Plan is not { } plan)
-        {
-            await ProblemResponseWriter.WriteAsync(context, reply.Problems[0]);
-            return;
-        }
-
-        var active = policy.GetForTenant(request.Plan.Actor.Tenant);
-        var suggestion = PolicySuggester.Suggest(plan, active, request.ReadOnlyCommands);
+        if (!errors.HasErrors) request.CheckSubject(errors);
+        if (errors.HasErrors) return errors.ToRefusal();
+        var reply = await PlanAsync(request, caller.Actor, token);
+        if (reply.Plan is not { } plan) return reply.Problems[0];
+        var active = policy.GetForTenant(caller.Tenant);
+        var suggestion = PolicySuggester.Suggest(plan, active, [.. request.ReadOnly]);
         var otherProblems = reply.Problems.Select(problem => DescribeRemainingProblem(problem, plan, suggestion.Policy ?? active)).OfType<string>();
-        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new PolicySuggestionResponse(
+        return new PolicySuggestionResponse(
             plan.RunbookId, suggestion.Addition, suggestion.Policy?.Text, [.. suggestion.Denials, .. otherProblems, .. suggestion.OpenEntries],
-            suggestion.AlsoAllows));
+            suggestion.AlsoAllows);
     }
 
-    private async Task<PlanReply> PlanCommandAsync(PolicySuggestionRequest request, CancellationToken cancellationToken)
+    private async Task<PlanReply> PlanAsync(PolicySuggestionRequest request, Actor actor, CancellationToken cancellationToken)
     {
-        if (request.InvestigationId is not { } id) return await PlanAdHocAsync(request.Plan, request.Command);
-        var actor = request.Plan.Actor;
+        var plan = request.ToPlanRequest(actor);
+        var command = request.ToCommand();
+        if (command.Text.Length == 0) return await PlanDocumentAsync(plan, command);
+        if (request.InvestigationId is not { } id) return await PlanAdHocAsync(plan, command);
         if (await investigations.FindByIdAsync(actor.Tenant, new(id), cancellationToken) is not { } stored
             || await access.RefuseIfForeignAsync(actor, stored.Investigation, cancellationToken) is not null)
             return new() { Problems = [Refusal.Create(ApiError.NotFound, "The investigation was not found.")] };
-        var command = request.Command.WithDefaultCluster(stored.Investigation.Cluster);
-        var prepared = request.BlockId is { } block
-            ? await notebooks.AttachBlockAsync(actor, stored, block, command, null, isPreview: true, cancellationToken)
-            : new(command);
-        return prepared.Refusal is { } refusal
-            ? new() { Problems = [refusal] }
-            : await PlanAdHocAsync(request.Plan with { EnvironmentProfile = stored.Investigation.EnvironmentProfile }, prepared.Item!);
+        plan = plan with { EnvironmentProfile = stored.Investigation.EnvironmentProfile };
+        command = command.WithDefaultCluster(stored.Investigation.Cluster);
+        if (request.Block is not { } block) return await PlanAdHocAsync(plan, command);
+        var attached = await notebooks.AttachBlockAsync(actor, stored, block, command, null, isPreview: true, cancellationToken);
+        return attached.Refusal is { } refusal ? new() { Problems = [refusal] } : await PlanAdHocAsync(plan, attached.Item!);
     }
 
     /// <summary>Plans a runbook, or each block of a page as guided mode would. The steps of a page have the numbers of its blocks.</summary>
-    private async Task<PlanReply> PlanDocumentAsync(PolicySuggestionRequest request)
+    private async Task<PlanReply> PlanDocumentAsync(PlanRequest request, AdHocCommand defaults)
     {
-        var whole = await grains.GetGrain<IRunbookCatalog>(request.Plan.Actor.Tenant.Value).PlanSessionAsync(request.Plan);
-        if (whole.Plan is not null || request.Plan.Draft is not { } page
-            || PageCommandReader.ReadCommands(page, request.GetTextInputs(), request.Command) is not [_, ..] commands)
-            return whole;
+        var whole = await grains.GetGrain<IRunbookCatalog>(request.Actor.Tenant.Value).PlanSessionAsync(request);
+        if (whole.Plan is not null || request.Draft is not { } page) return whole;
+        var inputs = request.InputsJson.ToDictionary(input => input.Key, input => JsonElement.Parse(input.Value).ToString(), StringComparer.Ordinal);
+        if (PageCommandReader.ReadCommands(page, inputs, defaults) is not [_, ..] commands) return whole;
         if (commands.Length > MaxBlocks)
             return new() { Problems = [Refusal.Create(ApiError.ValidationFailed, $"The page has {commands.Length} command blocks. Send at most {MaxBlocks}.")] };
         List<(int Number, PlanReply Reply)> blocks = [];
-        foreach (var command in commands) blocks.Add((blocks.Count + 1, await PlanAdHocAsync(request.Plan, command)));
+        foreach (var command in commands) blocks.Add((blocks.Count + 1, await PlanAdHocAsync(request, command)));
         var steps = blocks.SelectMany(b => (b.Reply.Plan?.Steps ?? []).Select(step => step with { Number = b.Number }));
         return new()
         {

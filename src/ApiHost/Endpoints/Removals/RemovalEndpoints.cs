@@ -1,6 +1,5 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Removals;
 using Cavra.Actors.Identity;
 
@@ -19,14 +18,14 @@ internal sealed class RemovalEndpoints(ConfigurationDependentFinder dependents)
         MapPreview(routes, "notification-channels", "channel", dependents.FindForChannelAsync).RequireAuthorization(AccessPolicies.Admin);
     }
 
-    private static IEndpointConventionBuilder MapPreview(IEndpointRouteBuilder routes, string collection, string noun, FindDependents find) =>
-        routes.MapTypedGet(
-            $"/api/v1/{collection}/{{id}}/removal", context => PreviewAsync(context, noun, find),
-            new RouteDoc($"Preview what deleting a {noun} would affect"));
-
-    private static async Task<ApiResult<RemovalPreview>> PreviewAsync(HttpContext context, string noun, FindDependents find)
+    private static RouteHandlerBuilder MapPreview(IEndpointRouteBuilder routes, string collection, string noun, FindDependents find)
     {
-        var found = await find(AuthenticatedCaller.FromContext(context).Actor, NamedResourceHelper.GetResourceName(context), context.RequestAborted);
-        return found is null ? NamedResourceHelper.CreateNotFound(noun) : RemovalPreview.FromDependents(found);
+        return routes.MapGet($"/api/v1/{collection}/{{id}}/removal", PreviewAsync).WithSummary($"Preview what deleting a {noun} would affect");
+
+        async Task<ApiResult<RemovalPreview>> PreviewAsync(string id, ApiCaller caller, CancellationToken token)
+        {
+            if (await find(caller.Actor, id, token) is not { } found) return NamedResourceHelper.CreateNotFound(noun);
+            return RemovalPreview.FromDependents(found);
+        }
     }
 }

@@ -7,7 +7,7 @@ internal static class RunbookEndpointExtensions
     public static void MapRunbookEndpoints(this IEndpointRouteBuilder routes)
     {
         routes.GetOrCreateEndpoints<RunbookEndpoints>().Map(routes);
-        routes.GetOrCreateEndpoints<RunbookCatalogEndpoints>().Map(routes);
-        routes.GetOrCreateEndpoints<RunbookProposalEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<RunbookAuthoringEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<RunbookLifecycleEndpoints>().Map(routes);
     }
 }

@@ -1,6 +1,5 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
 
@@ -12,49 +11,32 @@ internal sealed record RunbookLifeAnswer(string RunbookId, RunbookLife State, Im
 /// <summary>The endpoints that archive, restore and delete runbooks.</summary>
 internal sealed class RunbookLifecycleEndpoints(IGrainFactory grains)
 {
-    private const int MaxReasonLength = 2000;
-
-    public void Map(IEndpointRouteBuilder group)
+    public void Map(IEndpointRouteBuilder routes)
     {
-        MapStateChange("/{id}/retire", RunbookLife.Retired, "Archive a runbook to prevent new runs. Existing runs are kept");
-        MapStateChange("/{id}/restore", RunbookLife.Restored, "Restore an archived runbook");
-        group.MapDelete("/{id}", context => ChangeLifecycleAsync(context, RunbookLife.Removed, null),
-            new RouteDoc("Delete a runbook that has never been run")
-            {
-                ResponseType = typeof(RunbookLifeAnswer),
-                ErrorCodes = [ApiError.RunbookNotFound, ApiError.RunbookUsed],
-            }).RequireAuthorization(AccessPolicies.EditRunbooks);
-
-        void MapStateChange(string pattern, RunbookLife targetState, string summary) =>
-            group.MapPost(pattern, context => ChangeLifecycleWithReasonAsync(context, targetState), new RouteDoc(summary)
-            {
-                ResponseType = typeof(RunbookLifeAnswer),
-                Body = new("RunbookLifeRequest", static body => ReadReason(body)),
-                BodyExample = """{"reason":"replaced by rb-disk-pressure-2"}""",
-                ErrorCodes = [ApiError.RunbookNotFound],
-            }).RequireAuthorization(AccessPolicies.EditRunbooks);
+        const string Example = """{"reason":"replaced by rb-disk-pressure-2"}""";
+        var group = routes.MapGroup("/api/v1/runbooks").RequireAuthorization(AccessPolicies.Read).ProducesErrors(ApiError.RunbookNotFound);
+        group.RequireAuthorization(AccessPolicies.EditRunbooks);
+        group.MapPost("/{id}/retire", RetireAsync)
+            .WithSummary("Archive a runbook to prevent new runs. Existing runs are kept")
+            .WithRequestExample(Example);
+        group.MapPost("/{id}/restore", RestoreAsync).WithSummary("Restore an archived runbook").WithRequestExample(Example);
+        group.MapDelete("/{id}", DeleteAsync).WithSummary("Delete a runbook that has never been run").ProducesErrors(ApiError.RunbookUsed);
     }
 
-    private async Task ChangeLifecycleWithReasonAsync(HttpContext context, RunbookLife targetState)
-    {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null) return;
-        var reason = ReadReason(body);
-        if (await body.ValidateOrWriteProblemAsync(context)) await ChangeLifecycleAsync(context, targetState, reason);
-    }
+    private Task<ApiResult<RunbookLifeAnswer>> RetireAsync(string id, RunbookLifeRequest request, ApiCaller caller) =>
+        ChangeAsync(id, RunbookLife.Retired, request.Reason, caller);
 
-    private static string? ReadReason(JsonBody body) => body.ReadMaskedString("reason", "The reason", MaxReasonLength);
+    private Task<ApiResult<RunbookLifeAnswer>> RestoreAsync(string id, RunbookLifeRequest request, ApiCaller caller) =>
+        ChangeAsync(id, RunbookLife.Restored, request.Reason, caller);
 
-    private async Task ChangeLifecycleAsync(HttpContext context, RunbookLife targetState, string? reason)
+    private Task<ApiResult<RunbookLifeAnswer>> DeleteAsync(string id, ApiCaller caller) => ChangeAsync(id, RunbookLife.Removed, null, caller);
+
+    private async Task<ApiResult<RunbookLifeAnswer>> ChangeAsync(string id, RunbookLife state, string? reason, ApiCaller caller)
     {
-        var (actor, id) = (AuthenticatedCaller.GetActorWithIpAddress(context), RunbookIds.Normalize(context.Request.RouteValues["id"] as string) ?? "");
-        var change = new ChangeRunbookLife(actor, id, targetState, string.IsNullOrWhiteSpace(reason)
-            ? null
-            : reason, RequestTrace.GetOrCreate(context).TraceId);
-        var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).ChangeLifecycleAsync(change);
-        if (reply.Refusal?.Code == ApiError.RunbookNotFound)
-            await ProblemResponseWriter.WriteAsync(context, ApiError.RunbookNotFound, "The runbook was not found.");
-        else if (reply.Refusal is { } refusal) await ProblemResponseWriter.WriteAsync(context, refusal);
-        else await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new RunbookLifeAnswer(id, targetState, reply.UsedBy));
+        var runbookId = RunbookIds.Normalize(id);
+        var change = new ChangeRunbookLife(caller.Actor, runbookId, state, string.IsNullOrWhiteSpace(reason) ? null : reason, caller.TraceId);
+        var reply = await grains.GetGrain<IRunbookCatalog>(caller.Tenant.Value).ChangeLifecycleAsync(change);
+        if (reply.Refusal is not { } refusal) return new RunbookLifeAnswer(runbookId, state, reply.UsedBy);
+        return refusal.Code == ApiError.RunbookNotFound ? Refusal.Create(ApiError.RunbookNotFound, "The runbook was not found.") : refusal;
     }
 }

@@ -38,11 +38,11 @@ internal sealed class ConfirmationLinkService(
     }
 
     /// <summary>Returns the refusal with the link, or null if the acceptance needs no confirmation.</summary>
-    public async ValueTask<Refusal?> InterceptAcceptanceAsync<T>(TenantId tenant, T proposal, string? notes)
+    public async ValueTask<Refusal?> InterceptAcceptanceAsync<T>(TenantId tenant, T stored, string? notes)
         where T : Proposal
     {
-        if (proposal.State != ProposalState.Open || !await mode.IsActiveAsync(tenant)) return null;
-        return await CreateLinkAsync(ProposalConfirmationBuilder.Create(tenant, proposal) with { Notes = notes });
+        if (stored.State != ProposalState.Open || !await mode.IsActiveAsync(tenant)) return null;
+        return await CreateLinkAsync(ProposalConfirmationHandler<T>.CreateConfirmation(tenant, stored) with { Notes = notes });
     }
 
     /// <summary>Returns a link's confirmation if it is valid and the user can still confirm it.</summary>

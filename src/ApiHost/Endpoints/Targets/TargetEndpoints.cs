@@ -1,9 +1,11 @@
-using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Endpoints.Removals;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Http.Requests;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Removals;
+using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Application.Targets;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Queries;
@@ -16,95 +18,91 @@ namespace Cavra.Actors.ApiHost.Endpoints.Targets;
 
 /// <summary>The routes that list, get, replace and delete the targets of one kind. Any role can read them. Only admins can change them.</summary>
 internal sealed class TargetEndpoints<T>(
-    TargetRouteOptions<T> options, TargetEditor<T> editor, IRegistryDirectory<T> directory, EnvironmentAuthorizer scope, AccessMapProvider access)
+    TargetEditor<T> editor, TargetFinder<T> finder, IRegistryDirectory<T> directory, ServiceAccountAuthorizer limits, AccessMapProvider access,
+    DependentFinder dependents, DependentRunService dependentRuns, CreateSessionHandler sessions)
     where T : class, IInventoryTarget, IRegistryItem<T>
 {
-    public static QueryParameterDoc EnvironmentParameter =>
-        new("environment", "Filter by environment", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All));
-
-    public TargetFinder<T> Finder { get; } = new(editor.Schema, directory, scope);
+    private readonly TargetRequestReader<T> _reader = new(editor.Schema);
 
     /// <summary>Maps the routes, and returns their group for the kind's other routes.</summary>
-    public RouteGroupBuilder Map(IEndpointRouteBuilder routes)
+    public RouteGroupBuilder Map<TQuery>(IEndpointRouteBuilder routes, TargetRouteOptions options)
+        where TQuery : TargetQuery<T>, new()
     {
         var group = routes.MapGroup(options.Path).RequireAuthorization(AccessPolicies.Read);
         group.EnforceIfMatch(GetCurrentVersionAsync);
-        group.MapTypedGet("", ListAsync, new RouteDoc($"List {options.Noun}s, sorted by name")
-        {
-            QueryParameters = [EnvironmentParameter, .. options.FilterParameters, .. QueryParameterDoc.PagingParameters],
-        });
-        group.MapTypedGet("/{id}", GetAsync, new RouteDoc($"Get a {options.Noun}"));
-        group.MapTypedPut("/{id}", PutAsync, new RouteDoc($"Create or replace a {options.Noun}")
-        {
-            Body = new(options.RequestName, body => TargetRequestReader.Read(editor.Schema, "", body)),
-            BodyExample = options.BodyExample,
-            ErrorCodes = [.. options.PutErrorCodes, ApiError.SecondAdminRequired],
-        }).RequireAuthorization(AccessPolicies.Admin);
+        group.MapGet("", (Query<TQuery> query, ApiCaller caller) => ListAsync(query.Value, caller, options.NameOrder))
+            .WithSummary($"List {options.Noun}s, sorted by name");
+        group.MapGet("/{id}", GetAsync).WithSummary($"Get a {options.Noun}");
+        var put = group.MapPut("/{id}", PutAsync)
+            .WithSummary($"Create or replace a {options.Noun}")
+            .AcceptsFields(options.RequestName, _reader.Fields)
+            .ProducesErrors([.. options.PutErrorCodes, ApiError.SecondAdminRequired])
+            .RequireAuthorization(AccessPolicies.Admin);
+        if (options.BodyExample is { } example) put.WithRequestExample(example);
+        group.MapGet("/{id}/removal", PreviewRemovalAsync)
+            .WithSummary($"Preview what deleting a {options.Noun} would affect")
+            .RequireAuthorization(AccessPolicies.Admin);
         var deleteRemark = options.DeleteRemark is null ? "" : ". " + options.DeleteRemark;
-        var dependents = routes.ServiceProvider.GetRequiredService<DependentFinder>();
-        var dependentRuns = routes.ServiceProvider.GetRequiredService<DependentRunService>();
-        group.MapTypedGet("/{id}/removal", context => PreviewRemovalAsync(context, dependents),
-            new RouteDoc($"Preview what deleting a {options.Noun} would affect")).RequireAuthorization(AccessPolicies.Admin);
-        group.MapTypedDelete("/{id}", context => DeleteAsync(context, dependentRuns), new RouteDoc($"Delete a {options.Noun}{deleteRemark}")
-        {
-            ErrorCodes = options.DeleteErrorCodes,
-        }).RequireAuthorization(AccessPolicies.Admin);
+        group.MapDelete("/{id}", DeleteAsync)
+            .WithSummary($"Delete a {options.Noun}{deleteRemark}")
+            .ProducesErrors(options.DeleteErrorCodes)
+            .RequireAuthorization(AccessPolicies.Admin);
         return group;
     }
 
-    private async Task<ApiResult<Page<T>>> ListAsync(HttpContext context)
+    /// <summary>Starts the run that tests the connection to a target.</summary>
+    public async Task<ApiResult<SessionView>> StartCheckAsync(string id, Func<T, TargetCheck> createCheck, string? ticket, HttpContext context)
     {
-        var query = new QueryParameterReader(context);
-        var matches = options.ReadFilter(query);
-        var environment = query.GetEnum<TargetEnvironment>("environment");
-        var limit = query.Limit;
-        var cursor = query.Cursor;
-        if (!await query.ValidateOrWriteProblemAsync()) return ApiResult<Page<T>>.ProblemWritten;
-        var actor = AuthenticatedCaller.FromContext(context).Actor;
-        var map = await access.GetMapAsync(actor.Tenant);
-        var readable = scope.GetReadableEnvironments(actor);
-        var targets = directory.GetItems(actor.Tenant).Values
-            .Where(t => readable.Contains(t.Environment) && (environment is null || t.Environment == environment) && matches(t))
-            .Where(t => map.CanRead(actor, t));
-        return await PaginationHelper.ReadPageAsync(
-            context, () => Task.FromResult(PaginationHelper.CreatePage(targets, t => t.Name, limit, cursor, options.NameOrder)));
+        var caller = ApiCaller.From(context);
+        var found = await finder.FindAsync(caller.Actor, id, context.RequestAborted);
+        if (found.Item is not { } target) return found.Refusal!;
+        var check = createCheck(target);
+        var origin = CreateSessionHandler.CreateOrigin(caller.Actor, check.Reason);
+        var request = new SessionStartRequest(check.ToPlanRequest(caller.Actor, ticket)) { Origin = origin };
+        return await sessions.StartOrReplayAsync(context, request, caller.Idempotency);
     }
 
-    private async Task<ApiResult<T>> GetAsync(HttpContext context)
+    private async Task<ApiResult<Page<T>>> ListAsync(TargetQuery<T> query, ApiCaller caller, IComparer<string> order)
     {
-        await NamedResourceHelper.RefreshIfMissingAsync(context, directory);
-        if (Finder.FindCached(context) is not { } target)
-            return NamedResourceHelper.CreateNotFound(editor.Schema.Noun);
-        return await scope.RejectIfOutOfScopeAsync(context, target.Environment) ? ApiResult<T>.ProblemWritten : target;
+        var map = await access.GetMapAsync(caller.Tenant);
+        var environments = limits.ListReadableEnvironments(caller.Actor);
+        var targets = query.Filter(directory.GetItems(caller.Tenant).Values)
+            .Where(target => environments is null || environments.Contains(target.Environment))
+            .Where(target => map.CanRead(caller.Actor, target));
+        return PaginationHelper.ToPage(targets, target => target.Name, query, order);
     }
 
-    private async Task<ApiResult<T>> PutAsync(HttpContext context)
+    private async Task<ApiResult<T>> GetAsync(string id, ApiCaller caller, CancellationToken token)
     {
-        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
-        if (body is null)
-            return ApiResult<T>.ProblemWritten;
-        var (target, version) = TargetRequestReader.Read(editor.Schema, NamedResourceHelper.GetResourceName(context), body);
-        if (!await body.ValidateOrWriteProblemAsync(context))
-            return ApiResult<T>.ProblemWritten;
-        var edit = await editor.PutAsync(target, NamedResourceHelper.GetAuthor(context, version));
-        return new() { Body = edit.Item, Refusal = edit.Refusal, Status = edit.IsNew ? StatusCodes.Status201Created : null };
+        if (!directory.GetItems(caller.Tenant).ContainsKey(id)) await directory.RefreshAsync(token);
+        return ApiResults.From(finder.FindCached(caller.Actor, id));
     }
 
-    private async Task<ApiResult<RemovalPreview>> PreviewRemovalAsync(HttpContext context, DependentFinder dependents)
+    private async Task<ApiResult<T>> PutAsync(string id, JsonElement body, RequestErrors errors, ApiCaller caller, HttpContext context)
     {
-        if (await Finder.FindOrWriteProblemAsync(context) is not { } target)
-            return ApiResult<RemovalPreview>.ProblemWritten;
-        return await dependents.PreviewAsync(AuthenticatedCaller.FromContext(context).Actor, RemovedItem.ForTarget(target), context.RequestAborted);
+        var (target, version) = _reader.Read(id, body, context, errors);
+        if (errors.HasErrors) return errors.ToRefusal();
+        return ApiResults.From(await editor.PutAsync(target, caller.ToAuthor(version)));
     }
 
-    private async Task<ApiResult<T>> DeleteAsync(HttpContext context, DependentRunService dependentRuns)
+    private async Task<ApiResult<RemovalPreview>> PreviewRemovalAsync(string id, ApiCaller caller, CancellationToken token)
     {
-        var author = NamedResourceHelper.GetAuthor(context);
-        var edit = await editor.RemoveAsync(NamedResourceHelper.GetResourceName(context), author);
-        if (edit.Item is { } removed)
-            await dependentRuns.WithdrawAsync(author, RemovedItem.ForTarget(removed));
-        return new() { Body = edit.Item, Refusal = edit.Refusal };
+        var found = await finder.FindAsync(caller.Actor, id, token);
+        if (found.Item is not { } target) return found.Refusal!;
+        return await dependents.PreviewAsync(caller.Actor, RemovedItem.ForTarget(target), token);
     }
 
-    private async Task<long?> GetCurrentVersionAsync(HttpContext context) => (await Finder.FindLatestAsync(context))?.Version;
+    private async Task<ApiResult<T>> DeleteAsync(string id, ApiCaller caller)
+    {
+        var author = caller.ToAuthor();
+        var edit = await editor.RemoveAsync(id, author);
+        if (edit.Item is { } removed) await dependentRuns.WithdrawAsync(author, RemovedItem.ForTarget(removed));
+        return ApiResults.From(edit);
+    }
+
+    private async Task<long?> GetCurrentVersionAsync(HttpContext context)
+    {
+        await directory.RefreshAsync(context.RequestAborted);
+        return directory.GetItems(ApiCaller.From(context).Tenant).GetValueOrDefault(NamedResourceHelper.GetResourceName(context))?.Version;
+    }
 }

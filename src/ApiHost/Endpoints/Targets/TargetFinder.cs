@@ -1,33 +1,29 @@
-using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Targets;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Registries;
-using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Targets;
 
-/// <summary>Finds the target that a request's route names.</summary>
-internal sealed class TargetFinder<T>(TargetSchema<T> kind, IRegistryDirectory<T> directory, EnvironmentAuthorizer scope)
+/// <summary>Finds the target that a request names, if the caller can use its environment.</summary>
+internal sealed class TargetFinder<T>(TargetEditor<T> editor, IRegistryDirectory<T> directory, ServiceAccountAuthorizer limits)
     where T : class, IInventoryTarget, IRegistryItem<T>
 {
-    /// <summary>Returns the target from this server's cache, whatever its environment.</summary>
-    public T? FindCached(HttpContext context) =>
-        directory.GetItems(AuthenticatedCaller.FromContext(context).Actor.Tenant).GetValueOrDefault(NamedResourceHelper.GetResourceName(context));
-
     /// <summary>Returns the stored target, which may have been saved through another server a moment ago.</summary>
-    public async Task<T?> FindLatestAsync(HttpContext context)
+    public async Task<EditResult<T>> FindAsync(Actor actor, string name, CancellationToken cancellationToken)
     {
-        await directory.RefreshAsync(context.RequestAborted);
-        return FindCached(context);
+        await directory.RefreshAsync(cancellationToken);
+        return FindCached(actor, name);
     }
 
-    /// <summary>Returns the stored target if the caller can use its environment. Otherwise, writes a problem and returns null.</summary>
-    public async Task<T?> FindOrWriteProblemAsync(HttpContext context)
+    /// <summary>Returns the target from this server's cache.</summary>
+    public EditResult<T> FindCached(Actor actor, string name)
     {
-        if (await FindLatestAsync(context) is { } target)
-            return await scope.RejectIfOutOfScopeAsync(context, target.Environment) ? null : target;
-        await NamedResourceHelper.WriteNotFoundAsync(context, kind.Noun);
-        return null;
+        if (directory.GetItems(actor.Tenant).GetValueOrDefault(name) is not { } target)
+            return new(null, NamedResourceHelper.CreateNotFound(editor.Schema.Noun));
+        return limits.CheckScope(actor, null, target.Environment) is { } refusal ? new(null, refusal) : new(target);
     }
 }

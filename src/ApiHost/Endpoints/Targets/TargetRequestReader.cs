@@ -1,5 +1,7 @@
+using System.ComponentModel.DataAnnotations;
 using System.Diagnostics;
-using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Requests;
+using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Runbooks.Targets;
@@ -7,21 +9,27 @@ using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Targets;
 
-/// <summary>Reads a target from a JSON request body, according to the fields of its kind.</summary>
-internal static class TargetRequestReader
+/// <summary>Reads a target from a JSON request body. The fields come from its kind, which also defines the CLI's options.</summary>
+internal sealed class TargetRequestReader<T>(TargetSchema<T> kind)
+    where T : class, IInventoryTarget, IRegistryItem<T>
 {
-    /// <summary>Returns the target and the version that the request expects to replace. Errors are added to <paramref name="body"/>.</summary>
-    public static (T Target, long? Version) Read<T>(TargetSchema<T> kind, string name, JsonBody body)
-        where T : class, IInventoryTarget, IRegistryItem<T>
+    private const string VersionField = "version";
+
+    private static readonly ExpectedVersionAttribute VersionRule = new();
+
+    public RequestField[] Fields { get; } =
+        [.. kind.WritableFields.Select(ToRequestField), new(VersionField, typeof(long), VersionRule.Description, VersionRule)];
+
+    /// <summary>Returns the target and the version that the request expects to replace.</summary>
+    public (T Target, long? Version) Read(string name, JsonElement body, HttpContext context, FieldErrors errors)
     {
-        var values = new Dictionary<string, object>(StringComparer.Ordinal);
-        foreach (var field in kind.WritableFields)
+        var values = RequestChecker.ReadFields(context, body, Fields, errors);
+        foreach (var field in kind.WritableFields.Where(field => values.ContainsKey(field.Name)))
         {
-            if (ReadValue(body, field.Name, field.Shape, field.IsRequired) is not { } value)
-                continue;
-            values[field.Name] = value;
-            foreach (var message in field.ValidateInput(value))
-                body.Fail(field.Name, message);
+            if (values[field.Name] is Dictionary<string, string> entries)
+                values[field.Name] = entries.ToImmutableSortedDictionary(StringComparer.Ordinal);
+            foreach (var message in field.ValidateInput(values[field.Name]))
+                errors.Fail(field.Name, message);
         }
 
         var target = kind.Create(name, values);
@@ -29,34 +37,25 @@ internal static class TargetRequestReader
         {
             // A required field without a value has already been reported.
             if (values.ContainsKey(field) || !kind.Fields.Any(f => f.Name == field && f.IsRequired))
-                body.Fail(field, message);
+                errors.Fail(field, message);
         }
 
-        return (target, body.ReadExpectedVersion());
+        return (target, (long?)values.GetValueOrDefault(VersionField));
     }
 
-    private static object? ReadValue(JsonBody body, string name, ValueShape shape, bool isRequired) => shape switch
+    private static RequestField ToRequestField(TargetField<T> field)
     {
-        TextShape { AllowEmpty: true } text => body.ReadString(name, text.Description, text.MaxLength, isRequired),
-        TextShape text => body.ReadName(name, text.Description, text.MaxLength, isRequired),
-        BooleanShape => body.Flag(name, shape.Description, isRequired),
-        IntegerShape range => body.ReadInt32(name, range.Description, (int)range.Min, (int)range.Max, isRequired),
-        ChoiceShape choices => body.ReadChoice(name, choices, isRequired),
-        ListShape { Item: TextShape item } list =>
-            body.ReadNameList(name, list.Description, list.MaxItems, item.MaxLength, isRequired)?.ToImmutableArray(),
-        DictionaryShape => body.ReadElement(name, shape, isRequired) is { } entries ? ReadEntries(body, name, entries) : null,
-        _ => throw new UnreachableException($"The field {name} has an unsupported shape."),
-    };
-
-    private static ImmutableSortedDictionary<string, string> ReadEntries(JsonBody body, string name, JsonElement json)
-    {
-        var entries = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
-        foreach (var entry in json.EnumerateObject())
+        (Type Type, ValidationAttribute[] Rules) value = field.Shape switch
         {
-            if (entry.Value.ValueKind == JsonValueKind.String) entries[entry.Name] = entry.Value.GetString()!;
-            else body.Fail(name, "each value must be a string");
-        }
-
-        return entries.ToImmutable();
+            TextShape { AllowEmpty: true } text => (typeof(string), [new MaxLengthAttribute(text.MaxLength)]),
+            TextShape text => (typeof(string), [new NameAttribute(text.MaxLength)]),
+            BooleanShape => (typeof(bool), []),
+            IntegerShape range => (typeof(int), [new RangeAttribute((int)range.Min, (int)range.Max)]),
+            ChoiceShape choices => (typeof(string), [new AllowedValuesAttribute([.. choices.Choices])]),
+            ListShape { Item: TextShape item } list => (typeof(ImmutableArray<string>), [new NameListAttribute(list.MaxItems, item.MaxLength)]),
+            DictionaryShape map => (typeof(Dictionary<string, string>), [new MaxLengthAttribute(map.MaxEntries)]),
+            _ => throw new UnreachableException($"The field {field.Name} has an unsupported shape."),
+        };
+        return new(field.Name, value.Type, field.Shape.Description, field.IsRequired ? [new RequiredAttribute(), .. value.Rules] : [.. value.Rules]);
     }
 }

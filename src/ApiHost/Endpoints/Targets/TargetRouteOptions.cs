@@ -1,5 +1,3 @@
-using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Targets;
@@ -8,14 +6,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Targets;
 /// <param name="Path">The collection's path, such as <c>/api/v1/hosts</c>.</param>
 /// <param name="Noun">The kind's name in the API reference, such as <c>Kubernetes cluster</c>.</param>
 /// <param name="RequestName">The schema name of the request body.</param>
-internal sealed record TargetRouteOptions<T>(string Path, string Noun, string RequestName)
+internal sealed record TargetRouteOptions(string Path, string Noun, string RequestName)
 {
-    /// <summary>The list's filters, in addition to the environment.</summary>
-    public ImmutableArray<QueryParameterDoc> FilterParameters { get; init; } = [];
-
-    /// <summary>Reads <see cref="FilterParameters"/> and returns the condition that listed targets must meet.</summary>
-    public Func<QueryParameterReader, Func<T, bool>> ReadFilter { get; init; } = _ => _ => true;
-
     public IComparer<string> NameOrder { get; init; } = StringComparer.Ordinal;
 
     public string? BodyExample { get; init; }

@@ -7,11 +7,5 @@ internal static class TeamEndpointExtensions
 {
     public static IServiceCollection AddTeamEndpoints(this IServiceCollection services) => services.AddSingleton<TeamAccessGuard>();
 
-    public static void MapTeamEndpoints(this IEndpointRouteBuilder routes)
-    {
-        routes.GetOrCreateEndpoints<AccessEndpoints>().Map(routes);
-        routes.GetOrCreateEndpoints<AccessExplanationEndpoints>().Map(routes);
-        routes.GetOrCreateEndpoints<HostAccessEndpoints>().Map(routes);
-        routes.GetOrCreateEndpoints<TargetProposalEndpoints>().Map(routes);
-    }
+    public static void MapTeamEndpoints(this IEndpointRouteBuilder routes) => routes.GetOrCreateEndpoints<AccessEndpoints>().Map(routes);
 }

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.Access;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Proposals;
@@ -14,27 +13,21 @@ public static class ProposalNotificationBuilder
 {
     public static OutboxRow BuildOpenedRow(TenantId tenant, Proposal proposal)
     {
-        var (kind, link) = proposal switch
-        {
-            RunbookProposal => ("runbook", "/agents"),
-            TargetProposal => ("access", "/access"),
-            UserProposal => ("user", "/people"),
-            _ => ("policy", "/policy"),
-        };
+        var traits = ProposalTraits.For(proposal);
         var payload = new JsonObject
         {
             ["event"] = NotificationEventTypes.ProposalOpened,
             ["tenant_id"] = tenant.Value,
             ["proposal_id"] = proposal.ProposalId,
-            ["kind"] = kind,
+            ["kind"] = traits.Kind,
             ["proposed_by"] = proposal.ProposedBy,
-            ["next_command"] = $"cavra {kind} proposal show {proposal.ProposalId}",
+            ["next_command"] = $"cavra {traits.Kind} proposal show {proposal.ProposalId}",
             ["at"] = WireTimeFormatter.FormatTimestamp(proposal.ProposedAt),
-            ["link"] = link,
+            ["link"] = traits.ConsolePath,
         };
         if (proposal is RunbookProposal runbook) payload["runbook_id"] = runbook.RunbookId;
         if (proposal is UserProposal user) payload["user"] = user.After.Name;
         const string Type = NotificationEventTypes.ProposalOpened;
-        return new(Type, $"{Type}:{tenant.Value}:{kind}:{proposal.ProposalId}", payload.ToJsonString());
+        return new(Type, $"{Type}:{tenant.Value}:{traits.Kind}:{proposal.ProposalId}", payload.ToJsonString());
     }
 }

@@ -21,8 +21,7 @@ public sealed class BuiltInUserStore(PostgresStorage storage) : IRegistryReader<
 
     private static readonly string RevisionSql = DatabaseExecutor.BuildRevisionSql($"row({Columns})::text");
 
-    public IProposalStore<UserProposal> Proposals { get; } =
-        new ProposalStore<UserProposal>(storage.Database, "user_proposals", UserProposal.MaxOpenPerTenant);
+    public IProposalStore<UserProposal> Proposals { get; } = new ProposalStore<UserProposal>(storage.Database, "user_proposals");
 
     public Task<IReadOnlyDictionary<TenantId, long>> GetRevisionsAsync(CancellationToken cancellationToken) =>
         storage.Database.QueryRevisionsAsync($"SELECT tenant_id, {RevisionSql} FROM user_accounts GROUP BY tenant_id", cancellationToken);

@@ -13,8 +13,7 @@ namespace Cavra.Actors.Storage.Policy;
 
 /// <summary>Stores policy proposals and each tenant's accepted policy.</summary>
 internal sealed class PostgresPolicyProposalStore(DatabaseExecutor database)
-    : ProposalStore<PolicyProposal>(database, "policy_proposals", PolicyProposal.MaxOpenPerTenant), IRegistryReader<AcceptedPolicy>,
-        IInitialPresetStore
+    : ProposalStore<PolicyProposal>(database, "policy_proposals"), IRegistryReader<AcceptedPolicy>, IInitialPresetStore
 {
     // Locks the proposal first, so only one of a concurrent accept and decline succeeds. If two proposals replace the same policy text,
     // only one is stored.

@@ -11,8 +11,7 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Proposals;
 
 /// <summary>Stores proposals as JSON documents. A decision applies only while the <c>state</c> column is <c>open</c>.</summary>
-/// <param name="maxOpen">The maximum number of open proposals in a tenant.</param>
-internal class ProposalStore<T>(DatabaseExecutor database, string table, int maxOpen) : IProposalStore<T>
+internal class ProposalStore<T>(DatabaseExecutor database, string table) : IProposalStore<T>
     where T : Proposal
 {
     protected DatabaseExecutor Database => database;
@@ -53,7 +52,7 @@ internal class ProposalStore<T>(DatabaseExecutor database, string table, int max
         var insert = $"""
             INSERT INTO {table} (tenant_id, proposal_id, state, proposal{columns})
             SELECT $1, $2, $3, $4::jsonb{values}
-            WHERE (SELECT count(*) FROM {table} WHERE tenant_id = $1 AND state = 'open') < {maxOpen}
+            WHERE (SELECT count(*) FROM {table} WHERE tenant_id = $1 AND state = 'open') < {ProposalTraits.For(proposal).MaxOpen}
             RETURNING 1
             """;
         return Writer.TrySaveAsync(

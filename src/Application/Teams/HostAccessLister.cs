@@ -1,54 +1,36 @@
 using Cavra.Actors.Access;
 using Cavra.Actors.Accounts;
-using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
-using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Application.People;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Teams;
-using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Targets;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Teams;
+namespace Cavra.Actors.Application.Teams;
 
 /// <summary>Who may act on a host. The policy's rules apply in addition.</summary>
 /// <param name="Groups">The groups of the access entries that name the host. Empty if the host is not restricted.</param>
 /// <param name="Items">The known users and service accounts that may take any of the actions, sorted by name.</param>
-internal sealed record HostAccessList(ImmutableArray<string> Groups, ImmutableArray<HostAccessItem> Items);
+public sealed record HostAccessList(ImmutableArray<string> Groups, ImmutableArray<HostAccessItem> Items);
 
 /// <summary>What one user or service account may do on a host.</summary>
 /// <param name="User">The user, or account:NAME.</param>
 /// <param name="Can">The allowed actions among <c>run_commands</c>, <c>run_runbooks</c> and <c>approve</c>.</param>
-internal sealed record HostAccessItem(string User, ImmutableArray<AccessPermission> Can);
+public sealed record HostAccessItem(string User, ImmutableArray<AccessPermission> Can);
 
-/// <summary>Lists the decisions of <see cref="AccessExplanationEndpoints"/> for everyone on one host.</summary>
-internal sealed class HostAccessEndpoints(
-    AccessMapProvider maps, IRegistryDirectory<InventoryHost> hosts, ISubjectDirectory subjects, IAccountDirectory accounts,
-    ServiceAccountAuthorizer limits)
+/// <summary>Lists the decisions of <see cref="AccessExplainer"/> for everyone on one host.</summary>
+public sealed class HostAccessLister(AccessMapProvider maps, ISubjectDirectory subjects, IAccountDirectory accounts, ServiceAccountAuthorizer limits)
 {
     // An ID that no runbook can have, so that only the host decides.
     private const string AnyRunbook = " ";
 
-    public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapTypedGet("/api/v1/hosts/{id}/access", ListAsync, new RouteDoc("List who may run commands, run runbooks or approve on a host"))
-            .RequireAuthorization(AccessPolicies.Read);
-
-    private async Task<ApiResult<HostAccessList>> ListAsync(HttpContext context)
+    public async Task<HostAccessList> ListAsync(TenantId tenant, InventoryHost host)
     {
-        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return ApiResult<HostAccessList>.ProblemWritten;
-        var caller = AuthenticatedCaller.FromContext(context).Actor;
-        var tenant = caller.Tenant;
-        await hosts.RefreshAsync(context.RequestAborted);
-        if (!hosts.GetItems(tenant).TryGetValue(NamedResourceHelper.GetResourceName(context), out var host))
-            return NamedResourceHelper.CreateNotFound(TargetKindNames.Host);
-        if (limits.CheckScope(caller, null, host.Environment) is { } refusal) return refusal;
-
         var people = subjects.GetSubjects(tenant)
-            .Where(subject => subject.Owner is null && !subject.Name.StartsWith(ServiceAccount.SubjectPrefix, StringComparison.Ordinal))
+            .Where(RunPeopleLister.IsPerson)
             .Select(subject => new Actor { Subject = subject.Name, Tenant = tenant, Roles = subject.Roles });
         var map = await maps.GetMapAsync(tenant);
         var items = people.Concat(accounts.GetItems(tenant).Values.Select(account => account.ToActor()))
@@ -69,7 +51,7 @@ internal sealed class HostAccessEndpoints(
         if (IsAllowed(AccessPermission.Approve, scope, Roles.Approver)) yield return AccessPermission.Approve;
 
         bool IsAllowed(AccessPermission action, AccessScope on, string role) =>
-            AccessExplanationEndpoints.Decide(map, user, action, on, role).Allowed;
+            AccessExplainer.Decide(map, user, action, on, role).Allowed;
     }
 
     /// <summary>An entry can allow only its own runbooks. Each pattern matches itself, so it represents them.</summary>

@@ -1,10 +1,7 @@
 using Cavra.Actors.Access;
 using Cavra.Actors.Accounts;
-using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
-using Cavra.Actors.Application.Teams;
+using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Teams;
 using Cavra.Actors.Runbooks;
@@ -12,51 +9,32 @@ using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Teams;
+namespace Cavra.Actors.Application.Teams;
 
 /// <summary>A user's access to some targets, a runbook or both. The policy's rules and a database's groups apply in addition.</summary>
 /// <param name="User">The user or service account.</param>
 /// <param name="Groups">The roles and groups of the user's latest sign-in.</param>
 /// <param name="Items">One decision for each action.</param>
-internal sealed record AccessExplanation(string User, ImmutableArray<string> Groups, ImmutableArray<AccessDecision> Items);
+public sealed record AccessExplanation(string User, ImmutableArray<string> Groups, ImmutableArray<AccessDecision> Items);
 
 /// <summary>Whether a user may take one action.</summary>
 /// <param name="Action">The action.</param>
 /// <param name="Allowed">Whether both the user's roles and the access list allow it.</param>
 /// <param name="Reason">The explanation for people.</param>
 /// <param name="Entries">The IDs of all entries that allow the action, to any group.</param>
-internal sealed record AccessDecision(AccessPermission Action, bool Allowed, string Reason, ImmutableArray<string> Entries);
+public sealed record AccessDecision(AccessPermission Action, bool Allowed, string Reason, ImmutableArray<string> Entries);
 
 /// <summary>Explains the decisions of the access list.</summary>
-internal sealed class AccessExplanationEndpoints(AccessMapProvider maps, IUserRoleReader users, IAccountDirectory accounts, IGrainFactory grains)
+public sealed class AccessExplainer(AccessMapProvider maps, IUserRoleReader users, IAccountDirectory accounts, IGrainFactory grains)
 {
-    private const int MaxTargets = 100;
-
-    public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapTypedGet("/api/v1/access-explanation", ExplainAsync, new RouteDoc("Explain a user's access to targets, a runbook or both")
-        {
-            QueryParameters =
-            [
-                new("target", $"The name of a host, cluster or database. Repeat it for up to {MaxTargets}", Schema: QueryParameterDoc.StringListSchema),
-                new("runbook", "A runbook ID"),
-                new("user", "A user, or account:NAME (default: the caller)"),
-            ],
-        }).RequireAuthorization(AccessPolicies.Read);
-
-    private async Task<ApiResult<AccessExplanation>> ExplainAsync(HttpContext context)
+    /// <param name="userName">A user or service account, or null for the caller.</param>
+    public async Task<EditResult<AccessExplanation>> ExplainAsync(Actor caller, string? userName, IReadOnlyList<string> targetNames, string? runbook)
     {
-        var query = new QueryParameterReader(context);
-        var names = query.GetValues("target", MaxTargets).ToList();
-        var runbook = RunbookIds.Normalize(query.ReadText("runbook"));
-        var userName = query.ReadText("user");
-        if (names.Count == 0 && runbook is null) query.Fail<string>("target", "is required without a runbook");
-        if (!await query.ValidateOrWriteProblemAsync()) return ApiResult<AccessExplanation>.ProblemWritten;
-
-        var caller = AuthenticatedCaller.FromContext(context).Actor;
-        if (await FindUserAsync(caller, userName) is not { } user) return Refusal.Create(ApiError.NotFound, $"{userName} has never signed in.");
-        var targets = maps.ListTargets(caller.Tenant).Where(target => names.Contains(target.Name)).ToList();
-        if (names.Except(targets.Select(target => target.Name), StringComparer.Ordinal).FirstOrDefault() is { } unknown)
-            return Refusal.Create(ApiError.NotFound, $"No host, cluster or database is named {unknown}.");
+        if (await FindUserAsync(caller, userName) is not { } user)
+            return EditResult<AccessExplanation>.FromRefusal(ApiError.NotFound, $"{userName} has never signed in.");
+        var targets = maps.ListTargets(caller.Tenant).Where(target => targetNames.Contains(target.Name)).ToList();
+        if (targetNames.Except(targets.Select(target => target.Name), StringComparer.Ordinal).FirstOrDefault() is { } unknown)
+            return EditResult<AccessExplanation>.FromRefusal(ApiError.NotFound, $"No host, cluster or database is named {unknown}.");
 
         var scope = new AccessScope(await ListRunbooksAsync(caller.Tenant, runbook), [.. targets.Select(target => target.Key)]);
         var map = await maps.GetMapAsync(caller.Tenant);
@@ -67,7 +45,7 @@ internal sealed class AccessExplanationEndpoints(AccessMapProvider maps, IUserRo
             Decide(map, user, AccessPermission.Approve, scope, Roles.Approver),
         ];
         if (runbook is not null) decisions.Add(Decide(map, user, AccessPermission.EditRunbooks, scope with { Targets = [] }, role: null));
-        return new AccessExplanation(user.Subject, user.Roles, [.. decisions]);
+        return new(new AccessExplanation(user.Subject, user.Roles, [.. decisions]));
     }
 
     internal static AccessDecision Decide(AccessMap map, Actor user, AccessPermission action, AccessScope scope, string? role)
