@@ -4,9 +4,7 @@ using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Endpoints.Teams;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Http.Requests;
-using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
 
@@ -38,23 +36,10 @@ internal static class ApiRouteExtensions
         IEndpointConventionBuilder conventions = group;
         // Each convention wraps the earlier ones, so the last one runs first.
         conventions.Add(RequestCheckMiddleware.ApplyToEndpoint);
-        conventions.Finally(RouteDoc.ApplyToEndpoint);
         conventions.Finally(SessionEnvironmentGuard.ApplyToEndpoint);
         conventions.Finally(TeamAccessGuard.ApplyToEndpoint);
         conventions.Finally(ReadOnlyAccountGuard.ApplyToEndpoint);
         return group;
-    }
-
-    /// <summary>Adds a check that runs after authorization, and before the body is read. It returns null to allow the request.</summary>
-    public static TBuilder WithGuard<TBuilder>(this TBuilder builder, Func<HttpContext, Refusal?> check)
-        where TBuilder : IEndpointConventionBuilder
-    {
-        builder.Add(endpoint =>
-        {
-            var next = endpoint.RequestDelegate!;
-            endpoint.RequestDelegate = context => check(context) is { } refusal ? ProblemResponseWriter.WriteAsync(context, refusal) : next(context);
-        });
-        return builder;
     }
 
     /// <summary>Builds the mapped endpoints once, while the cluster starts. Routing and authorization would otherwise each build them later.</summary>

@@ -11,38 +11,6 @@ internal static class PaginationHelper
 {
     private static readonly Refusal InvalidCursor = FieldErrors.Refuse("cursor", "is not a valid cursor for this list");
 
-    /// <summary>
-    /// Writes the page that <paramref name="readPage"/> returns, or a 400 response if it rejects the cursor with
-    /// <see cref="BadCursorException"/>.
-    /// </summary>
-    public static async Task WritePageAsync<T>(HttpContext context, Func<Task<Page<T>>> readPage)
-    {
-        if ((await ReadPageAsync(context, readPage)).Body is { } page) await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, page);
-    }
-
-    /// <summary>Returns the page for a typed handler, or writes a 400 response if the cursor is rejected.</summary>
-    public static async Task<ApiResult<Page<T>>> ReadPageAsync<T>(HttpContext context, Func<Task<Page<T>>> readPage)
-    {
-        try
-        {
-            return await readPage();
-        }
-        catch (Exception e) when (e is BadCursorException or FormatException)
-        {
-            await ProblemResponseWriter.WriteValidationErrorAsync(context, "cursor", "is not a valid cursor for this list");
-            return ApiResult<Page<T>>.ProblemWritten;
-        }
-    }
-
-    /// <summary>Writes one page of an in-memory collection, using the request's <c>limit</c> and <c>cursor</c> parameters.</summary>
-    public static async Task WritePageAsync<T>(HttpContext context, IEnumerable<T> items, Func<T, string> keySelector)
-    {
-        var query = new QueryParameterReader(context);
-        var (limit, cursor) = (query.Limit, query.Cursor);
-        if (await query.ValidateOrWriteProblemAsync())
-            await WritePageAsync(context, () => Task.FromResult(CreatePage(items, keySelector, limit, cursor)));
-    }
-
     /// <summary>Returns the page, or a refusal if <paramref name="readPage"/> rejects the cursor.</summary>
     public static async Task<ApiResult<Page<T>>> ReadPageAsync<T>(Func<Task<Page<T>>> readPage)
     {

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Mcp;
+using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
@@ -21,19 +22,7 @@ internal static class ProblemResponseWriter
 
     /// <summary>Writes a 400 response for one invalid field.</summary>
     public static Task WriteValidationErrorAsync(HttpContext context, string field, string message) =>
-        WriteValidationErrorsAsync(context, new Dictionary<string, List<string>> { [field] = [message] });
-
-    /// <summary>Writes a 400 response with the error messages for each invalid field.</summary>
-    public static Task WriteValidationErrorsAsync(HttpContext context, Dictionary<string, List<string>> errors, RefusalCause? cause = null)
-    {
-        var first = errors.First();
-        var detail = errors.Count == 1 ? $"{first.Key}: {first.Value[0]}" : $"{errors.Count} fields are invalid. See the 'errors' field for details.";
-        return WriteAsync(context, Refusal.Create(ApiError.ValidationFailed, detail) with
-        {
-            Errors = errors.ToImmutableSortedDictionary(e => e.Key, e => e.Value.ToImmutableArray()),
-            Cause = cause,
-        });
-    }
+        WriteAsync(context, FieldErrors.Refuse(field, message));
 
     /// <summary>Writes a refusal as a problem response. A 403 is recorded in the audit log before the response is sent.</summary>
     public static async Task WriteAsync(HttpContext context, Refusal refusal, ImmutableArray<RunbookProblem> problems = default)

@@ -16,10 +16,6 @@ internal static class RequestBodyReader
     private static readonly JsonDocumentOptions DocumentOptions = new() { MaxDepth = MaxDepth, AllowDuplicateProperties = false };
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = MaxDepth };
 
-    public static async ValueTask<JsonBody?> ReadJsonObjectAsync(
-        HttpContext context, bool optional = false, Func<HttpContext, ApiError, string, Task>? writeError = null, int maxBytes = MaxBodyBytes) =>
-        await ReadJsonDocumentAsync(context, optional, writeError, maxBytes) is { } document ? new JsonBody(document, context) : null;
-
     /// <summary>
     /// Reads the body as a JSON object. Returns null after writing an error response. If the body is optional, a missing body is read as an
     /// empty object.

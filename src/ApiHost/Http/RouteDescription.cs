@@ -1,6 +1,5 @@
 using System.Net.Mime;
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Wire;
 
@@ -56,8 +55,6 @@ internal sealed class RouteDescription
     public bool IsQueryChecked { get; set; } = true;
 
     public bool IgnoresUnknownQuery { get; set; }
-
-    public ImmutableArray<QueryParameterDoc> QueryParameters { get; set; } = [];
 
     public bool AcceptsJson => BodyMediaTypes.Contains(MediaTypeNames.Application.Json);
 

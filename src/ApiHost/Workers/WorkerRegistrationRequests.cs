@@ -106,7 +106,7 @@ internal sealed record HeartbeatRequest : WorkerReport, IValidatableObject
 
 /// <summary>A run in a heartbeat. It is no <see cref="IApiRequest"/>, because a worker may send more fields.</summary>
 internal sealed record ReportedRun(
-    long SessionId, string AssignmentId, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Waits);
+    long SessionId, string AssignmentId, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Waits = null);
 
 internal sealed record ReportedLogin : IApiRequest
 {

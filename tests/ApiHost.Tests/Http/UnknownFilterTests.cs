@@ -37,7 +37,7 @@ public sealed class UnknownFilterTests(ApiFixture fixture)
         where EndpointAuthorizationSummary.FromEndpoint(endpoint) is { IsAnonymous: false, IsWorker: false }
             && endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods.Contains("GET")
         let path = "/" + endpoint.RoutePattern.RawText!.Trim('/')
-        where !path.Contains('{', StringComparison.Ordinal) || RouteDescription.From(endpoint) is { QueryType: not null } or { QueryParameters.Length: > 0 }
+        where !path.Contains('{', StringComparison.Ordinal) || RouteDescription.From(endpoint).QueryType is not null
         select path.Replace("{id}", path.Contains("/runbooks/", StringComparison.Ordinal) ? "rb-harmless" : $"{session}", StringComparison.Ordinal)
             .Replace("{step}", "1", StringComparison.Ordinal);
 }

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Accounts;
-using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.BreakGlass;
@@ -90,19 +89,7 @@ internal sealed class EnvironmentAuthorizer(ServiceAccountAuthorizer accountLimi
             ? item
             : item with { Reason = OutOfScopeRedactor.HiddenPlaceholder, Notes = null };
 
-    /// <summary>Writes a 403 response and returns true if the caller may not read the environment.</summary>
-    public async Task<bool> RejectIfOutOfScopeAsync(HttpContext context, TargetEnvironment environment)
-    {
-        var refusal = accountLimits.CheckScope(AuthenticatedCaller.FromContext(context).Actor, null, environment);
-        if (refusal is null) return false;
-        await ProblemResponseWriter.WriteAsync(context, refusal);
-        return true;
-    }
-
-    /// <summary>Writes a 403 response for a resource that is not confined to the caller's environments.</summary>
-    public Task WriteOutOfScopeProblemAsync(HttpContext context, string resourceName) =>
-        ProblemResponseWriter.WriteAsync(context, CreateOutOfScopeRefusal(AuthenticatedCaller.FromContext(context).Actor, resourceName));
-
+    /// <summary>Creates the refusal for a resource that is not confined to the caller's environments.</summary>
     public Refusal CreateOutOfScopeRefusal(Actor actor, string resourceName)
     {
         var allowed = string.Join(", ", GetReadableEnvironments(actor).Select(environment => environment.ToWireName()));

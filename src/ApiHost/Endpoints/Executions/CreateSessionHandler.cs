@@ -24,13 +24,6 @@ internal sealed class CreateSessionHandler(
     /// <summary>Long waits are split into grain calls of at most this duration, so that they do not delay server shutdown.</summary>
     private static readonly TimeSpan MaxWaitPerCall = TimeSpan.FromSeconds(3);
 
-    /// <summary>Starts a session from a parsed request and writes the response. Honors the idempotency key, if there is one.</summary>
-    public async Task StartSessionAsync(HttpContext context, SessionStartRequest startRequest, IdempotencyMark? idempotency)
-    {
-        if ((await StartOrReplayAsync(context, startRequest, idempotency)).Body is { } view)
-            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status201Created, view);
-    }
-
     /// <summary>Returns the new session. The result has no body if a refusal or a replayed response has been written.</summary>
     public async Task<ApiResult<SessionView>> StartOrReplayAsync(HttpContext context, SessionStartRequest startRequest, IdempotencyMark? idempotency)
     {

@@ -83,7 +83,7 @@ internal record ExecutionRequest : IApiRequest, IValidatableObject
             DerivesProfile = EnvironmentProfile is null,
             Environment = Environment,
             // Inference is opt-in, because a client may rely on the refusal of a request that names no environment.
-            InferAmong = InferEnvironment ? PlanRequestReader.AllEnvironments : default,
+            InferAmong = InferEnvironment ? RunFields.AllEnvironments : default,
             ValidationMode = ValidationMode,
             ApproveOnce = ApproveOnce,
             Emergency = Emergency,

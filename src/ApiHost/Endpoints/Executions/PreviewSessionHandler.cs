@@ -20,14 +20,6 @@ internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionR
     VaultPreflightChecker vaultPreflight, WorkerAcceptanceChecker workerAcceptance, TimeProvider time,
     IInputFileStore files, GrantOfferBuilder grants)
 {
-    /// <summary>Builds the plan for a parsed request and writes the preview response.</summary>
-    public async Task WritePreviewAsync(HttpContext context, PlanRequest request, bool requireReadOnly)
-    {
-        var result = await BuildPreviewAsync(context, request, requireReadOnly);
-        if (result.Refusal is { } refusal) await ProblemResponseWriter.WriteAsync(context, refusal);
-        else await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, result.Body!);
-    }
-
     /// <summary>Builds the plan for a parsed request and returns its preview.</summary>
     public async Task<ApiResult<PreviewSheet>> BuildPreviewAsync(HttpContext context, PlanRequest request, bool requireReadOnly)
     {

@@ -11,6 +11,8 @@ internal static class RunFields
     public const int MaxIdLength = 200;
     public const int MaxInputs = 64;
 
+    public static readonly ImmutableArray<TargetEnvironment> AllEnvironments = [.. Enum.GetValues<TargetEnvironment>()];
+
     /// <summary>Returns each input as raw JSON text.</summary>
     public static ImmutableSortedDictionary<string, string> ToInputsJson(Dictionary<string, JsonElement>? inputs) =>
         inputs?.ToImmutableSortedDictionary(input => input.Key, input => input.Value.GetRawText(), StringComparer.Ordinal)

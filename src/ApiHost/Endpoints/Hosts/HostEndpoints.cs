@@ -1,5 +1,4 @@
 using Cavra.Actors.Access;
-using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Endpoints.Targets;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;

@@ -94,7 +94,7 @@ internal sealed partial class AdHocCommandEndpoints
             EnvironmentProfile = default,
             DerivesProfile = true,
             Environment = request.Environment ?? (defaultsToDev ? TargetEnvironment.Dev : null),
-            InferAmong = PlanRequestReader.AllEnvironments,
+            InferAmong = RunFields.AllEnvironments,
             RunbookId = request.Body.RunbookId,
             InputsJson = request.Body.Inputs,
             Command = ApplyPreferences(context, command),

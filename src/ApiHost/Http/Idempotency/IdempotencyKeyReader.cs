@@ -28,32 +28,6 @@ internal static class IdempotencyKeyReader
         return new(key, RequestDigest.Compute(body), $"{context.Request.Method} {context.Request.Path}");
     }
 
-    /// <summary>Reads the key from the body field. Validation errors are added to <paramref name="body"/>.</summary>
-    public static string? ReadFromBody(JsonBody body)
-    {
-        var key = body.ReadString(BodyFieldName, $"An alternative to the {HeaderName} header", MaxLength);
-        if (key is not null && !IsValidKey(key)) body.Fail(BodyFieldName, InvalidKeyMessage);
-        return key;
-    }
-
-    /// <summary>
-    /// Reads the key from the header, falling back to <paramref name="bodyKey"/>. Validation errors are added to <paramref name="body"/>.
-    /// </summary>
-    /// <param name="bodyKey">The key from the request body, if the endpoint accepts one. It must match the header if both are present.</param>
-    public static string? ReadFromRequest(HttpContext context, JsonBody body, string? bodyKey = null)
-    {
-        var headers = context.Request.Headers[HeaderName];
-        if (headers.Count == 0) return bodyKey;
-        if (headers.Count > 1 || headers[0] is not { } header || !IsValidKey(header))
-        {
-            body.Fail(HeaderName, InvalidKeyMessage);
-            return null;
-        }
-
-        if (bodyKey is not null && bodyKey != header) body.Fail(BodyFieldName, $"does not match the {HeaderName} header");
-        return header;
-    }
-
     /// <summary>Returns true if the key has 1 to 255 visible ASCII characters.</summary>
     public static bool IsValidKey(string key) => key.Length is >= 1 and <= MaxLength && key.AsSpan().IndexOfAnyExceptInRange('!', '~') < 0;
 }

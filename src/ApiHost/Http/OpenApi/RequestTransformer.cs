@@ -42,10 +42,7 @@ internal sealed class RequestTransformer : IOpenApiOperationTransformer
     private static async Task<List<OpenApiParameter>> ListQueryParametersAsync(
         RouteDescription route, OpenApiOperationTransformerContext context, CancellationToken cancellationToken)
     {
-        List<OpenApiParameter> parameters =
-        [
-            .. route.QueryParameters.Select(p => CreateParameter(p.Name, ParameterLocation.Query, p.Description, Parse(p.Schema, context), p.Required)),
-        ];
+        List<OpenApiParameter> parameters = [];
         if (route.QueryType is null) return parameters;
         var query = await context.GetOrCreateSchemaAsync(route.QueryType, cancellationToken: cancellationToken);
         foreach (var field in RequestField.ListFor(route.QueryType))
