@@ -30,7 +30,7 @@ public sealed class RunbookProposalService(
         var map = await access.GetMapAsync(actor.Tenant);
         var scope = AccessScope.ForRunbook(runbookId);
         if (!map.CanReadDefinition(actor, scope)) return new(null, map.Check(actor, AccessPermission.View, scope));
-        if (!errors.HasErrors) await ValidateAsync(actor.Tenant, runbookId, source, errors);
+        if (!errors.Contains("source")) await ValidateAsync(actor.Tenant, runbookId, source, errors);
         if (errors.HasErrors) return new(null, errors.ToRefusal());
         return await Store.OpenAsync(author, new RunbookProposal
         {
@@ -74,10 +74,10 @@ public sealed class RunbookProposalService(
     {
         foreach (var secret in HardcodedSecretFinding.FindSecrets(source).Take(FileProblem.MaxPerCommit))
             errors.Fail("source", secret.ToString());
-        if (errors.HasErrors) return;
+        if (errors.Contains("source")) return;
         foreach (var problem in await grains.GetGrain<IRunbookCatalog>(tenant.Value).ValidateRunbookAsync(source, MediaType))
             errors.Fail("source", RunbookProblemFormatter.Format(problem));
-        if (errors.HasErrors) return;
+        if (errors.Contains("source") || errors.Contains("runbook_id")) return;
         if (RunbookLoader.ReadRunbookId(source) is { } statedId && statedId != runbookId)
             errors.Fail("runbook_id", $"does not match the ID in the runbook source ({statedId})");
     }
