@@ -21,7 +21,7 @@ public sealed class TargetProposalService(
     public override (string Title, string Change) DescribeChange(TargetProposal proposal) =>
         ("Widen access", string.Join('\n', proposal.Targets.Select(target => $"{target.Effect}\n{target.Changes}")));
 
-    /// <summary>Whoever set up a repository chose where its inventory comes from. If it was deleted, that could be anyone.</summary>
+    /// <summary>The admin who set up a repository chose its inventory. If it was deleted, that admin is unknown.</summary>
     protected override Refusal? CheckIndirectAuthor(Actor admin, TargetProposal proposal)
     {
         if (!proposal.ProposedBy.StartsWith(RunbookSource.SubjectPrefix, StringComparison.Ordinal)) return null;
