@@ -83,7 +83,7 @@ public sealed class SqlResultService(
         }
     }
 
-    private static bool IsRunning(SessionView view, StepView step, long attempt) => PlannedInspection.IsAttempt(attempt)
+    private static bool IsRunning(SessionView view, StepView step, long attempt) => UnnumberedPreview.IsAttempt(attempt)
         ? step.Inspection is { State: StepState.Running } preview && preview.Attempt == attempt
         : view.CurrentStep == step.StepNumber && step.Attempt == attempt;
 

@@ -78,7 +78,7 @@ public sealed class MatchListService(ISqlResultStore store, IApprovalReader appr
         var storingStep = current?.Probe?.PreviewStep ?? current?.Inspection?.StepNumber ?? current?.StepNumber;
         var isCurrent = storingStep == preview.StepNumber && current!.Attempt == SavedObject.GetAttempt(request.Position);
         // A runbook's step has no inspection in its view, but repeats its list under an inspection's attempt before a stop.
-        var isRecheck = run.State == SessionState.Executing && PlannedInspection.IsAttempt(SavedObject.GetAttempt(request.Position))
+        var isRecheck = run.State == SessionState.Executing && UnnumberedPreview.IsAttempt(SavedObject.GetAttempt(request.Position))
             && run.Steps.Any(step => step is { State: StepState.Approved, Inspection: null } && step.Probe?.PreviewStep == preview.StepNumber);
         if (isLoading && (isCurrent || isRecheck))
             return await LoadAsync(GetStepId(run, preview), number, cancellationToken);

@@ -163,7 +163,7 @@ internal sealed class AgentWorkerGrain(
         var capabilities = Status.Registration?.Capabilities ?? [];
         return Task.FromResult(
             new ReserveReply(true, Status.Channel?.Transport ?? default, Status.Load, null, Status.Slots[reservation.Assignment].ReservationNumber,
-                capabilities.Contains(Rollout.StopCapability), Status.Registration?.Version, capabilities.Contains(StepEstimate.Capability))
+                capabilities.Contains(Rollout.StopCapability), Status.Registration?.Version, capabilities.Contains(PreviewEstimate.Capability))
         );
     }
 

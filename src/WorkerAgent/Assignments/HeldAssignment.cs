@@ -48,7 +48,7 @@ internal sealed class HeldAssignment(AssignFrame frame, ImmutableArray<PlannedSt
     /// <summary>Records an attempt. Returns false if a later attempt of the step has already been seen.</summary>
     internal bool TryAdmitAttempt(StepKey key)
     {
-        var slot = (key.Step, key.IsRollback, PlannedInspection.IsAttempt(key.Attempt));
+        var slot = (key.Step, key.IsRollback, UnnumberedPreview.IsAttempt(key.Attempt));
         if (_highestAttempts.TryGetValue(slot, out var highest) && key.Attempt < highest)
             return false;
         _highestAttempts[slot] = key.Attempt;

@@ -64,7 +64,7 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
         if (command.TimeoutS is < 1 or > MaxTimeoutSeconds)
             return (null, StepExecutionResult.CreateNotRun(StepReason.DigestMismatch, $"invalid timeout of {command.TimeoutS} s"));
         var execution = BuildStepExecution(step, command, profile, workFolder);
-        if (PlannedInspection.IsAttempt(command.Attempt))
+        if (UnnumberedPreview.IsAttempt(command.Attempt))
             execution = ToInspection(execution);
         return (execution with
         {
@@ -92,7 +92,7 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
     /// <summary>An approval token is valid only for one attempt of one step, in one session and on one worker.</summary>
     private string? FindApprovalMismatch(AssignFrame assignment, PlannedStep step, CommandFrame command)
     {
-        if (PlannedInspection.IsAttempt(command.Attempt))
+        if (UnnumberedPreview.IsAttempt(command.Attempt))
             return HasInspection(step, command) && !command.IsRollback ? null : $"step {step.Number} has no inspection";
         if (command.Estimate is not null)
             return "an estimate needs the attempt number of an inspection";
@@ -116,7 +116,7 @@ internal sealed class StepCommandValidator(WorkerId worker, IStepPolicy policy, 
         || (command.ChangeScope?.Recheck is not null && step is { HostChange: not null, Preview.IsAuto: true });
 
     /// <summary>No digest covers an estimate, so the worker asks its own policy about the read.</summary>
-    private bool IsHarmless(AssignFrame assignment, PlannedStep step, StepEstimate estimate)
+    private bool IsHarmless(AssignFrame assignment, PlannedStep step, PreviewEstimate estimate)
     {
         var listsOwnCommand = estimate.HostChange?.Probe is not { } probe || probe.Command.Equals(step.Command);
         return listsOwnCommand && policy.AllowsEstimate(assignment, PreviewReadRule.CreateRead(step, estimate.Inspection.Command));

@@ -95,7 +95,7 @@ internal static class StepFrameFactory
 
     private static bool? IsPreviewComplete(CommandFrame command, PlannedStep? step, StepExecutionResult end)
     {
-        var isPreview = step is { IsDryRun: true } || PlannedInspection.IsAttempt(command.Attempt);
+        var isPreview = step is { IsDryRun: true } || UnnumberedPreview.IsAttempt(command.Attempt);
         if (step is null || !isPreview || end.Outcome != StepOutcome.Succeeded)
             return null;
         if (end.HasPreviewGap)

@@ -46,7 +46,7 @@ internal sealed partial class StepRunner(
         execution.ReceivedTimestamp = time.GetTimestamp();
         // The limit includes the wait for a slot.
         if (command.Estimate is not null)
-            execution.StopSource.CancelAfter(StepEstimate.Timeout);
+            execution.StopSource.CancelAfter(PreviewEstimate.Timeout);
         if (await RunWhenSlotIsFreeAsync(assignment, step, command, execution) is not { } end
             || (execution.IsAbandoned && end.Reason == StepReason.Cancelled))
             return;
@@ -306,8 +306,8 @@ internal sealed partial class StepRunner(
 
     private void ExtendEstimate(ActiveStepExecution execution)
     {
-        if (time.GetElapsedTime(execution.ReceivedTimestamp) + StepEstimate.Timeout <= StepEstimate.ClusterTimeout)
-            execution.StopSource.CancelAfter(StepEstimate.Timeout);
+        if (time.GetElapsedTime(execution.ReceivedTimestamp) + PreviewEstimate.Timeout <= PreviewEstimate.ClusterTimeout)
+            execution.StopSource.CancelAfter(PreviewEstimate.Timeout);
     }
 
     private void ReportStepStarted(CommandFrame command, StepKey key)

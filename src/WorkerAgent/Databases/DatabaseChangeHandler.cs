@@ -40,7 +40,7 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
 
         if (UnsavedRowRunner.TryRepeatPreview(step) is { } approved)
             return Task.FromResult(approved);
-        var limit = inspection.IsEstimate ? StepEstimate.Timeout : PreviewTimeout;
+        var limit = inspection.IsEstimate ? PreviewEstimate.Timeout : PreviewTimeout;
         var limited = step with { Timeout = step.Timeout < limit ? step.Timeout : limit };
         return RunAsync(invocation with { Step = limited }, TryRowsAsync, cancellationToken);
     }

@@ -19,7 +19,7 @@ internal sealed class SavedObjectClient(
 
     internal SessionId Session => session;
 
-    internal bool IsFirstAttempt => attempt is <= 1 or PlannedInspection.FirstAttempt;
+    internal bool IsFirstAttempt => attempt is <= 1 or UnnumberedPreview.FirstAttempt;
 
     /// <summary>Returns a client for each step that this step undoes, newest first.</summary>
     internal IEnumerable<SavedObjectClient> ForUndo(PlannedUndo undo) => undo.ListSavedSteps().Select(saved => ForStep(saved.Key));

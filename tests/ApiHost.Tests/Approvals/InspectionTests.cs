@@ -23,7 +23,7 @@ public sealed class InspectionTests(ApiFixture fixture)
         var second = await site.Worker.ReceiveFrameAsync("session.command");
         await site.Worker.SendStepResultAsync(second);
 
-        second["attempt"]!.GetValue<int>().ShouldBe(PlannedInspection.FirstAttempt + 1);
+        second["attempt"]!.GetValue<int>().ShouldBe(UnnumberedPreview.FirstAttempt + 1);
         await site.Approver.WaitForStateAsync(run, "waiting_for_approval");
     }
 

@@ -318,7 +318,7 @@ internal sealed class TestWorker : IAsyncDisposable
 
     private async Task DeliverAsync(JsonObject frame)
     {
-        if (!HoldsInspections && frame["type"]!.ToString() == "session.command" && PlannedInspection.IsAttempt(GetInt32(frame, "attempt")))
+        if (!HoldsInspections && frame["type"]!.ToString() == "session.command" && UnnumberedPreview.IsAttempt(GetInt32(frame, "attempt")))
             await SendStepResultAsync(frame);
         else
             _received.Writer.TryWrite(frame);

@@ -37,7 +37,7 @@ public sealed class ScriptFormatRulesTests
     public void Inspection_HasNoFormat_ButIsNeverFromBeforeAnUpgrade()
     {
         var session = StartRun(usesCertificate: true).Current;
-        var inspection = session.Run! with { Key = session.Run.Key with { Attempt = PlannedInspection.FirstAttempt }, ScriptFormat = null };
+        var inspection = session.Run! with { Key = session.Run.Key with { Attempt = UnnumberedPreview.FirstAttempt }, ScriptFormat = null };
 
         ScriptFormatRules.FindTimeLeftAfterUpgrade(session with { Run = inspection }, T0).ShouldBeNull();
     }

@@ -52,7 +52,7 @@ public sealed class SessionEstimateTests
     {
         var scenario = Start();
 
-        scenario.Now += StepEstimate.Timeout;
+        scenario.Now += PreviewEstimate.Timeout;
         scenario.ReportFrame(scenario.CreateResult());
 
         scenario.Events.OfType<InspectionStarted>().ShouldHaveSingleItem();
@@ -76,7 +76,7 @@ public sealed class SessionEstimateTests
     {
         var plan = Plan(Step(1), Step(2)).WithGatesAt(1);
         plan = plan with { Gates = [plan.Gates[0] with { StepNumbers = [1, 2] }] };
-        var estimates = plan.Steps.Select(step => new StepEstimate { StepNumber = step.Number, Inspection = new() { Command = step.Command } });
+        var estimates = plan.Steps.Select(step => new PreviewEstimate { StepNumber = step.Number, Inspection = new() { Command = step.Command } });
         var scenario = new SessionScenario(plan, create: false) { CanEstimate = canEstimate };
         scenario.ExecuteCommand(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = plan, Estimates = [.. estimates] });
         return scenario.AssignWorker();

@@ -233,7 +233,7 @@ public sealed class WorkerMoveTests
         return Play(plan, isEstimated ? [new() { StepNumber = 1, Inspection = new() { Command = step.Command } }] : []);
     }
 
-    private SessionScenario Play(SessionPlan plan, ImmutableArray<StepEstimate> estimates)
+    private SessionScenario Play(SessionPlan plan, ImmutableArray<PreviewEstimate> estimates)
     {
         var run = new SessionScenario(plan, create: false) { CanEstimate = true };
         run.ExecuteCommand(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = plan, Estimates = estimates });

@@ -69,7 +69,7 @@ internal static partial class AssembledScriptSamples
                 Probe = new() { Command = CreateScript("docker compose up -d; docker volume prune"), ListsContainers = true },
             },
         };
-        var inspection = new PlannedInspection
+        var inspection = new UnnumberedPreview
         {
             Command = saved.Command,
             Items = [new("write", "/etc/a")],

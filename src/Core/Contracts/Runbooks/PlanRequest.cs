@@ -129,7 +129,7 @@ public sealed record PlanReply
     [Id(560)] public RunDefinition? Definition { get; init; }
 
     /// <summary>The inspections that are not part of the plan.</summary>
-    [Id(600)] public ImmutableArray<StepEstimate> Estimates { get; init; }
+    [Id(600)] public ImmutableArray<PreviewEstimate> Estimates { get; init; }
 
     /// <summary>The names of the runbook's secret inputs, whose values must not be stored or shown.</summary>
     [Id(1310)] public ImmutableArray<string> SecretInputs { get; init; }

@@ -287,7 +287,7 @@ public sealed partial record PlannedStep
     [JsonIgnore] public PlannedHostChange? AppliedChange => IsDryRun ? null : HostChange;
 
     /// <summary>The inspection of an ad hoc change. A preview step has that of its command. Null for other steps.</summary>
-    [Id(540), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedInspection? Inspection { get; init; }
+    [Id(540), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public UnnumberedPreview? Inspection { get; init; }
 
     /// <summary>Whether the step is inspected under its own number, because it has no preview step.</summary>
     [JsonIgnore] public bool InspectsItself => Inspection is { IsForbidden: false } && Preview is null && !IsDryRun;

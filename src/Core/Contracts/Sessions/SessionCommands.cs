@@ -62,7 +62,7 @@ public sealed record CreateSession : SessionCommand
     [Id(7)] public SessionId? ParentId { get; init; }
 
     /// <inheritdoc cref="PlanReply.Estimates"/>
-    [Id(600)] public ImmutableArray<StepEstimate> Estimates { get; init; }
+    [Id(600)] public ImmutableArray<PreviewEstimate> Estimates { get; init; }
 
     /// <summary>The scripts that the steps run from their folders. Default: none.</summary>
     [Id(601)] public ImmutableArray<StoredScript> Scripts { get; init; }

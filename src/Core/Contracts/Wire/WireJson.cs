@@ -64,7 +64,7 @@ public static class WireJson
 
 /// <summary>The source-generated JSON metadata for API and worker protocol types.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(InstantJsonConverter)])]
-[JsonSerializable(typeof(ImmutableArray<StepEstimate>))]
+[JsonSerializable(typeof(ImmutableArray<PreviewEstimate>))]
 [JsonSerializable(typeof(SessionView))]
 [JsonSerializable(typeof(StepPage))]
 [JsonSerializable(typeof(RunHostPage))]

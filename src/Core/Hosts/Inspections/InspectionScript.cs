@@ -63,7 +63,7 @@ public static class InspectionScript
         return FormattableString.Invariant($"check_command {position} {Quote(call.Account)} {(call.IsExact ? "exact" : "program")} {words}\n");
     }
 
-    private static string FormatDiff(PlannedInspection inspection, PlannedHost host)
+    private static string FormatDiff(UnnumberedPreview inspection, PlannedHost host)
     {
         if (inspection.Items.IsEmpty)
             return "";
@@ -74,7 +74,7 @@ public static class InspectionScript
         return $"diff_program={Quote(program)}\nrun_as {reader} \"$diff_program\" || run_as \"$login\" \"$diff_program\"\n";
     }
 
-    private static string FormatScriptReader(PlannedInspection inspection, PlannedHost host)
+    private static string FormatScriptReader(UnnumberedPreview inspection, PlannedHost host)
     {
         if (inspection.Scripts.IsDefault || !inspection.Scripts.Any(script => script.IsRead))
             return "";
@@ -92,7 +92,7 @@ public static class InspectionScript
     private static string FormatFileReader(IEnumerable<string> items) =>
         $"{HostScriptLibrary.Load("patterns", "inspect", "mounts", "inspection-diff")}list_items() {{\n{string.Concat(items)}}}\ndescribe_files";
 
-    private static string FormatSearches(PlannedInspection inspection, PlannedHost host)
+    private static string FormatSearches(UnnumberedPreview inspection, PlannedHost host)
     {
         if (inspection.Searches.IsDefault)
             return "";

@@ -15,7 +15,7 @@ internal static class CredentialPathExpression
     ];
 
     /// <summary>Matches the paths that are never credential files.</summary>
-    public static string Public { get; } = string.Join('|', PlannedInspection.PublicNames.Select(pattern => ToExpression(pattern) + "$"));
+    public static string Public { get; } = string.Join('|', UnnumberedPreview.PublicNames.Select(pattern => ToExpression(pattern) + "$"));
 
     /// <summary>Matches the paths that masking recognizes at the start of a line, whichever part of their directory is printed.</summary>
     public static string Masked { get; } = FormatMasked();

@@ -47,7 +47,7 @@ internal sealed record PodRead(string Namespace, string Target, ImmutableArray<F
     private string ObjectName => Target.Contains('/', StringComparison.Ordinal) ? Target : "pod/" + Target;
 
     /// <summary>Returns the check of the permission and the pod's volumes, which precedes the approval.</summary>
-    public PlannedInspection ToInspection() => new()
+    public UnnumberedPreview ToInspection() => new()
     {
         Command = new() { Argv = ["kubectl", "get", ObjectName, "-n", Namespace, "-o", "json"] },
         Searches = Searches,

@@ -195,7 +195,7 @@ public sealed record CompiledPlan(SessionPlan? Plan, ImmutableArray<Refusal> Pro
     public ImmutableArray<string> Warnings { get; init; } = [];
 
     /// <inheritdoc cref="PlanReply.Estimates"/>
-    public ImmutableArray<StepEstimate> Estimates { get; init; } = [];
+    public ImmutableArray<PreviewEstimate> Estimates { get; init; } = [];
 
     /// <summary>The reads that the inspections perform before any approval, each under the number of its step.</summary>
     public ImmutableArray<PlannedStep> PreviewReads { get; init; } = [];

@@ -48,7 +48,7 @@ internal sealed class CredentialPathMatcher(IEnumerable<string> patterns)
     /// <param name="isRecursive">Whether everything below the path is read too.</param>
     public bool Matches(PathPattern path, bool isRecursive)
     {
-        if (path.Names is [.., var last] && !isRecursive && PlannedInspection.PublicNames.Any(name => Overlaps(name, GetShortestName(last))))
+        if (path.Names is [.., var last] && !isRecursive && UnnumberedPreview.PublicNames.Any(name => Overlaps(name, GetShortestName(last))))
             return false;
         if (path.Names is [.., var folder, "*"] ? KeyFolders.Contains(folder) : isRecursive && KeyFolders.Contains(path.Names.LastOrDefault()))
             return true;

@@ -15,7 +15,7 @@ public static class WorkerCapabilityResolver
         new(StandardWorker.Capability),
         new(Rollout.StopCapability),
         new(SessionPlan.CompressedPlanCapability),
-        new(StepEstimate.Capability),
+        new(PreviewEstimate.Capability),
     ];
 
     /// <summary>Returns instructions for adding a capability to a worker.</summary>

@@ -120,7 +120,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
             step = step with { HostChange = step.HostChange! with { Probe = probe } };
 
         var readsFiles = showsDiff && !items.IsEmpty;
-        var inspection = new PlannedInspection
+        var inspection = new UnnumberedPreview
         {
             Command = readsFiles ? CreateReadCommand(items) : HostPreviewRules.ListCommand,
             Items = items,
@@ -141,7 +141,7 @@ internal sealed class HostInspectionBuilder(PlannedStep change, PreviewContext s
     private bool IsDiffExact(ImmutableArray<HostChangeItem> items) =>
         change.MaxRetries == 0 && !scope.EarlierChanges.Any(step => step.Ask is not null) && !HostPreviewRules.IsDisturbed(items, Earlier);
 
-    private PlannedInspection AddScripts(PlannedInspection inspection)
+    private UnnumberedPreview AddScripts(UnnumberedPreview inspection)
     {
         if (Scripts.Count == 0)
             return inspection;

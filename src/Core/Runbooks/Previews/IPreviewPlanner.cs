@@ -6,7 +6,7 @@ namespace Cavra.Actors.Runbooks.Previews;
 
 /// <summary>
 /// Optionally plans the preview that tells approvers what a change will do (ADR 47). The step is held to it, or else it is a
-/// <see cref="StepEstimate"/>.
+/// <see cref="PreviewEstimate"/>.
 /// </summary>
 internal interface IPreviewPlanner
 {

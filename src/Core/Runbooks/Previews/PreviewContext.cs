@@ -23,7 +23,7 @@ internal sealed record PreviewContext
 
     public required Func<string, bool> IsCredentialFile { get; init; }
 
-    /// <inheritdoc cref="PlannedInspection.CredentialFiles"/>
+    /// <inheritdoc cref="UnnumberedPreview.CredentialFiles"/>
     public required ImmutableArray<string> CredentialFiles { get; init; }
 
     /// <summary>Whether the step is approved only after it has run.</summary>

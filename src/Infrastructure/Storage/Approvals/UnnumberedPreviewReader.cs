@@ -48,7 +48,7 @@ internal sealed class UnnumberedPreviewReader(DatabaseExecutor database)
             var finding = report with { StepNumber = step.StepNumber, Name = PlannedPreview.StepNamePrefix + step.Name, Label = step.Label };
             finding = finding with { HasMore = finding.HasMore || step.Inspection!.ListSteps().Length > MaxChunks };
             if (step.Inspection!.IsEstimate)
-                finding = finding with { IsEstimate = true, Output = $"{StepEstimate.Label}\n{finding.Output}" };
+                finding = finding with { IsEstimate = true, Output = $"{PreviewEstimate.Label}\n{finding.Output}" };
             else if (step.Inspection.IsUnbound)
                 finding = finding with { IsEstimate = true };
             items = items.SetItem(index, items[index] with { Findings = findings with { Steps = [finding, .. findings.Steps] } });

@@ -8,7 +8,7 @@ namespace Cavra.Actors.WorkerAgent.Hosts.Inspections;
 /// <summary>Shows what the dry runs of a step's <see cref="MirrorCall"/>s would delete. The list only informs.</summary>
 internal sealed class MirrorReporter(CommandInvocation invocation, PlannedStep change)
 {
-    private readonly PlannedInspection _inspection = change.Inspection!;
+    private readonly UnnumberedPreview _inspection = change.Inspection!;
 
     /// <summary>Returns whether some names are only for approvers.</summary>
     internal async Task<bool> ShowAsync(HostReport report, CancellationToken cancellationToken)

@@ -16,7 +16,7 @@ internal sealed class NamedScriptInspector(StepCommandRunner commands, CommandIn
 {
     private readonly StepExecution _step = invocation.Step;
     private readonly string _host = invocation.Host!.Name;
-    private readonly PlannedInspection _inspection = change.Inspection!;
+    private readonly UnnumberedPreview _inspection = change.Inspection!;
 
     private int ChunkNumber => MatchPage.FirstScriptChunk + change.Hosts.TakeWhile(host => host.Name != _host).Count();
 

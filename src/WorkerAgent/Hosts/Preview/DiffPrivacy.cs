@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.WorkerAgent.Hosts.Preview;
 
 /// <summary>Decides who may see an inspection's diff. A requester must not read a file by proposing a change to it.</summary>
-internal sealed class DiffPrivacy(HostReport report, PlannedInspection inspection)
+internal sealed class DiffPrivacy(HostReport report, UnnumberedPreview inspection)
 {
     private readonly CredentialFileDetector _credentials = new(inspection.CredentialFiles);
     private readonly Dictionary<string, HostFile> _files = report.GetFiles("current");

@@ -183,7 +183,7 @@ public sealed record CommandFrame : SessionFrame
     [Id(45), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? ApprovalRequestedAt { get; init; }
 
     /// <summary>Set if the worker must only inspect the step. It is sent only to workers with the capability <c>estimates</c>.</summary>
-    [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public StepEstimate? Estimate { get; init; }
+    [Id(600), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PreviewEstimate? Estimate { get; init; }
 
     /// <summary>The server's time when it sent the frame. Set together with the time of the approval request.</summary>
     [Id(46), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? SentAt { get; init; }

@@ -28,7 +28,7 @@ internal sealed class InspectionTracker(SessionTurn turn)
         }
 
         var started = CreateInspectionStarted(progress.Number);
-        var timeout = session.Plan.Steps[progress.Number - 1].Cluster is null ? StepEstimate.Timeout : StepEstimate.ClusterTimeout;
+        var timeout = session.Plan.Steps[progress.Number - 1].Cluster is null ? PreviewEstimate.Timeout : PreviewEstimate.ClusterTimeout;
         if (progress.Estimate is not null)
             started = started with { ResultBy = turn.Now + timeout + turn.Options.ResultGracePeriod };
         turn.EmitEvent(started);
@@ -56,7 +56,7 @@ internal sealed class InspectionTracker(SessionTurn turn)
         {
             Step = number,
             To = SessionState.Executing,
-            Attempt = Math.Max(lastAttempt + 1, PlannedInspection.FirstAttempt),
+            Attempt = Math.Max(lastAttempt + 1, UnnumberedPreview.FirstAttempt),
             AssignmentId = session.Placement.Assignment!.Value,
             ResultBy = turn.Now + duration + turn.Options.ResultGracePeriod,
         };

@@ -26,7 +26,7 @@ internal sealed class LoopTracker(SessionTurn turn)
         if (items.IsEmpty)
             return turn.Preparer.SkipStep(step.Number, StepDataPlanner.EmptyListReason);
         var isTooLong = !hasBegun && schedule.CountCommands(host => CountItems(step, host)) > PlannedLoop.MaxCommands;
-        if (isTooLong || PlannedInspection.IsAttempt(progress.Attempt))
+        if (isTooLong || UnnumberedPreview.IsAttempt(progress.Attempt))
             return turn.Preparer.FailStepForMissingValue(step.Number,
                 $"a step of a loop can run at most {PlannedLoop.MaxCommands} commands in a row. Raise rollout.at_once, or pass the whole list to one command");
 

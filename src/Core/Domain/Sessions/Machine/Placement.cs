@@ -87,7 +87,7 @@ internal sealed record Run
 {
     public required RunKey Key { get; init; }
 
-    public bool IsInspection => PlannedInspection.IsAttempt(Key.Attempt);
+    public bool IsInspection => UnnumberedPreview.IsAttempt(Key.Attempt);
 
     /// <summary>
     /// The start of the timeout period: the dispatch time at first, then the time at which the worker started the command. Delivery delays

@@ -60,8 +60,8 @@ internal static class PreviewFold
         return JsonSerializer.Serialize(create.Estimates, WireJson.Options);
     }
 
-    public static ImmutableArray<StepEstimate> DeserializeEstimates(SessionCreated created) =>
-        created.Estimates is { } json ? JsonSerializer.Deserialize<ImmutableArray<StepEstimate>>(json, WireJson.Options) : [];
+    public static ImmutableArray<PreviewEstimate> DeserializeEstimates(SessionCreated created) =>
+        created.Estimates is { } json ? JsonSerializer.Deserialize<ImmutableArray<PreviewEstimate>>(json, WireJson.Options) : [];
 
     /// <summary>Returns the step of the gate to estimate now, or null. No estimate waits for a worker or outlives its policy.</summary>
     public static StepProgress? FindDueEstimate(Session session, PlannedGate gate, DecisionContext context)
@@ -72,12 +72,12 @@ internal static class PreviewFold
             .Where(step => step is { Estimate: not null, IsAhead: true })
             .ToList();
         var firstStart = steps.Where(step => step.InspectedAttempt == step.Attempt).Min(step => step.Inspection?.StartedAt);
-        if (context.Now - firstStart >= StepEstimate.Timeout)
+        if (context.Now - firstStart >= PreviewEstimate.Timeout)
             return null;
         return steps.Find(step => step.InspectedAttempt != step.Attempt);
     }
 
-    public static StepEstimate? FindRunningEstimate(Session session) =>
+    public static PreviewEstimate? FindRunningEstimate(Session session) =>
         session.Run is { IsInspection: true } run ? session.Steps[run.Key.Step - 1].Estimate : null;
 
     /// <summary>Returns why a step's estimate has no result, or null.</summary>
@@ -148,7 +148,7 @@ internal static class PreviewFold
         };
     }
 
-    private static bool HasDiff(PlannedStep step, PlannedInspection planned) =>
+    private static bool HasDiff(PlannedStep step, UnnumberedPreview planned) =>
         step.AllHosts.IsEmpty ? !SqlScript.IsCheck(planned.Command) : planned.ShowsDiff;
 
     /// <summary>Presents an undo's preview as an inspection if it has a diff that only approvers see.</summary>

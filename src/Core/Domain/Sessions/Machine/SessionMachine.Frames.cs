@@ -126,7 +126,7 @@ internal static partial class SessionMachine
         };
         var step = key.Step >= 1 && key.Step <= session.Steps.Length ? session.Steps[key.Step - 1] : null;
         var isKnownWorker = session.Former?.Placement.Worker == report.Worker || session.Placement.Worker == report.Worker;
-        if (step is not null && isKnownWorker && (step.Settled.Contains(key) || PlannedInspection.IsAttempt(key.Attempt)))
+        if (step is not null && isKnownWorker && (step.Settled.Contains(key) || UnnumberedPreview.IsAttempt(key.Attempt)))
             return SessionTurn.CreateNoOp("duplicate", report.Frame is StepOutputFrame output ? output.StreamSeq : 0);
         if (step is not null && isKnownWorker && !session.Ended && step.Unsettled == key && report.Frame is StepResultFrame result)
         {

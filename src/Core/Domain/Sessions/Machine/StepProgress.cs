@@ -128,7 +128,7 @@ internal sealed record StepProgress
     public bool? IsPreviewComplete { get; init; }
 
     /// <summary>The inspection that informs approvers about a step whose plan has none.</summary>
-    public StepEstimate? Estimate { get; init; }
+    public PreviewEstimate? Estimate { get; init; }
 
     /// <summary>The latest inspection, if the step <see cref="PlannedStep.InspectsItself"/> or has an estimate.</summary>
     public StepProgress? Inspection { get; init; }

@@ -21,7 +21,7 @@ internal sealed class PreviewStage(CompileRequest request, List<(PlannedStep Pla
 
     private int _inspectionCount;
 
-    public List<StepEstimate> Estimates { get; } = [];
+    public List<PreviewEstimate> Estimates { get; } = [];
 
     /// <inheritdoc cref="CompiledPlan.PreviewReads"/>
     public List<PlannedStep> Reads { get; } = [];

@@ -35,7 +35,7 @@ internal static class AgentDownloadRule
         steps[index] = (guarded, steps[index].Step);
     }
 
-    private static PlannedInspection CreateInspection(PlannedStep step, ImmutableArray<string> patterns)
+    private static UnnumberedPreview CreateInspection(PlannedStep step, ImmutableArray<string> patterns)
     {
         ImmutableArray<FileSearch> searches = [new(step.Copy!.Path, IsRecursive: false, [], [])];
         return step is { Cluster: { } cluster, Copy.Pod: { } pod }

@@ -66,7 +66,7 @@ internal static class ReadSearchPlanner
     private static PlannedStep AddInspection(CompileRequest request, PlannedStep step, List<FileSearch> searches)
     {
         var accounts = new ReadGrantPlanner(request).ListAccounts(step).OfType<string>().ToImmutableArray();
-        var inspection = new PlannedInspection
+        var inspection = new UnnumberedPreview
         {
             Command = new() { Argv = ["ls"] },
             Accounts = accounts,

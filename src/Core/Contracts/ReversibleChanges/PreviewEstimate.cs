@@ -4,7 +4,7 @@ namespace Cavra.Actors.Sessions;
 
 /// <summary>An inspection that only informs approvers. It is kept beside the plan, so it changes no digest (ADR 47).</summary>
 [GenerateSerializer, Alias("cavra.step-estimate"), Immutable]
-public sealed record StepEstimate
+public sealed record PreviewEstimate
 {
     /// <summary>The capability of a worker that performs estimates. No other worker is asked for one.</summary>
     public const string Capability = "estimates";
@@ -25,7 +25,7 @@ public sealed record StepEstimate
     [Id(0)] public required int StepNumber { get; init; }
 
     /// <summary>The checks that policy allows before the approval.</summary>
-    [Id(1)] public required PlannedInspection Inspection { get; init; }
+    [Id(1)] public required UnnumberedPreview Inspection { get; init; }
 
     /// <summary>The files and services that the step changes on its hosts. Omitted for other targets.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PlannedHostChange? HostChange { get; init; }

@@ -4,7 +4,7 @@ namespace Cavra.Actors.Sessions;
 
 /// <summary>The checks that run on a change's target before its approval (ADR 47).</summary>
 [GenerateSerializer, Alias("cavra.planned-inspection"), Immutable]
-public sealed record PlannedInspection
+public sealed record UnnumberedPreview
 {
     /// <summary>An inspection uses its step's frames, leases and certificates, with attempt numbers from this one.</summary>
     public const int FirstAttempt = 9001;
@@ -45,7 +45,7 @@ public sealed record PlannedInspection
     /// <summary>For a read: the files that must contain no credentials for a grant to cover it. Absent for a change.</summary>
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<FileSearch> Searches { get; init; }
 
-    /// <summary>Whether the inspection belongs to a <see cref="StepEstimate"/>, and so only informs.</summary>
+    /// <summary>Whether the inspection belongs to a <see cref="PreviewEstimate"/>, and so only informs.</summary>
     [Id(600), JsonIgnore] public bool IsEstimate { get; init; }
 
     /// <summary>The scripts that the command names. Absent if there are none.</summary>
