@@ -62,7 +62,7 @@ public sealed partial class HostApprovalSystemTests
         review.ShouldContain("/srv/page/old.tmp");
         review.ShouldNotContain("estimate");
 
-        await Site.RunOnWebAsync("touch /srv/page/late.tmp");
+        await Site.RunOnWebAsync("install -o deploy -m 644 /dev/null /srv/page/late.tmp");
         await Site.ApproveAsync(run, "completed");
 
         (await Site.RunOnWebAsync("ls /srv/page")).ShouldBe("a.conf\nb.conf\nlate.tmp");
