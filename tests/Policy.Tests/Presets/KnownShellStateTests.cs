@@ -61,9 +61,8 @@ public sealed class KnownShellStateTests
     [Fact]
     public void Input_ReachesALaterBlock_WhoseOwnInputsStayReadable()
     {
-        var request = CreateRequest("cd /srv/<app>", "rm old-<name>.tmp");
-        var inputs = request.Runbook.GetAllInputDeclarations();
-        request = request with { InputsJson = inputs.ToImmutableSortedDictionary(input => input.Name, _ => "\"shop\"") };
+        const string Inputs = ", inputs: [{name: app, default: shop}, {name: stem, default: old}]";
+        var request = CreatePageRequest(Inputs, ["cd /srv/<app>", "rm ./<stem>*.tmp"]);
 
         var shown = ScriptInputFormatter.ShowValues(TeamPlanFixture.Compile(request).Steps[1].Command.Argv[0]);
 
@@ -90,10 +89,12 @@ public sealed class KnownShellStateTests
         TeamPlanFixture.Compile(request).Steps[1].Terminal!.Sources.ShouldBe([1]);
     }
 
-    private static CompileRequest CreateRequest(params string[] blocks)
+    private static CompileRequest CreateRequest(params string[] blocks) => CreatePageRequest("", blocks);
+
+    private static CompileRequest CreatePageRequest(string fields, string[] blocks)
     {
         var code = string.Concat(blocks.Select(block => $"```sh\n{block}\n```\n\n"));
-        var loaded = RunbookLoader.Load($"---\nrunbook: {{id: rb-test, hosts: web-1}}\n---\n# Page\n\n{code}");
+        var loaded = RunbookLoader.Load($"---\nrunbook: {{id: rb-test, hosts: web-1{fields}}}\n---\n# Page\n\n{code}");
         loaded.Problems.ShouldBeEmpty();
         return TeamPlanFixture.CreateRequest(["{command: [df]}"]) with
         {
