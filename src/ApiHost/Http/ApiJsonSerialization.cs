@@ -21,7 +21,7 @@ internal static class ApiJsonSerialization
         return options;
     }
 
-    /// <summary>Gives snake_case names to an enum that has no converter of its own, so that the API never uses its numbers.</summary>
+    /// <summary>Gives snake_case names to an enum without a converter, so that the API never uses its numbers.</summary>
     private sealed class EnumNameConverterFactory : JsonConverterFactory
     {
         private readonly JsonStringEnumConverter _names = new(JsonNamingPolicy.SnakeCaseLower, allowIntegerValues: false);

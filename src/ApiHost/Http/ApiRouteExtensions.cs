@@ -42,7 +42,7 @@ internal static class ApiRouteExtensions
         return group;
     }
 
-    /// <summary>Builds the mapped endpoints once, while the cluster starts. Routing and authorization would otherwise each build them later.</summary>
+    /// <summary>Builds the mapped endpoints once, while the cluster starts. Otherwise, routing and authorization each build them.</summary>
     public static void BuildEndpointsInBackground(this IEndpointRouteBuilder routes)
     {
         var cached = new CompositeEndpointDataSource([.. routes.DataSources]);

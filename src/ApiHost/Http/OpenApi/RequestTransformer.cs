@@ -25,7 +25,8 @@ internal sealed class RequestTransformer : IOpenApiOperationTransformer
         operation.RequestBody = await DescribeBodyAsync(operation, route.Description, context, cancellationToken);
     }
 
-    private static OpenApiParameter CreateParameter(string name, ParameterLocation location, string? text, IOpenApiSchema schema, bool required = false) =>
+    private static OpenApiParameter CreateParameter(
+        string name, ParameterLocation location, string? text, IOpenApiSchema schema, bool required = false) =>
         new() { Name = name, In = location, Description = text, Schema = schema, Required = required };
 
     // Handlers take every route value as text, so that a malformed number is not found. Runs and steps have numbers, and the rest have names.

@@ -124,6 +124,7 @@ internal static class FieldValueReader
 
     private static string[] ListNames(Type enumType) => NamesByEnum.GetOrAdd(enumType, static type =>
     [
-        .. Enum.GetValues(type).Cast<object>().Select(value => JsonSerializer.SerializeToElement(value, type, ApiJsonSerialization.Options).GetString()!),
+        .. Enum.GetValues(type).Cast<object>()
+            .Select(value => JsonSerializer.SerializeToElement(value, type, ApiJsonSerialization.Options).GetString()!),
     ]);
 }

@@ -58,7 +58,8 @@ internal sealed record CheckedQuery(object Value)
     /// intended. Names that start with <c>_</c> are reserved for the client, for example for cache busting.
     /// </summary>
     public static IEnumerable<(string Name, string Problem)> FindUnknownParameters(HttpRequest request, IReadOnlySet<string> knownNames) =>
-        request.Query.Keys.Where(name => !knownNames.Contains(name) && !name.StartsWith('_')).Select(name => (name, DescribeUnknown(name, knownNames)));
+        request.Query.Keys.Where(name => !knownNames.Contains(name) && !name.StartsWith('_'))
+            .Select(name => (name, DescribeUnknown(name, knownNames)));
 
     private static string DescribeUnknown(string name, IReadOnlySet<string> knownNames)
     {
@@ -75,7 +76,7 @@ internal sealed record CheckedQuery(object Value)
         return isInvalid ? $"must have at most {MaxValueLength} characters and must not contain NUL" : null;
     }
 
-    // Text that does not fit the type stays a string, and the check then reports it.
+    // Text of the wrong type stays a string, and the check then reports it.
     private static JsonNode ToJson(string text, Type type)
     {
         if (type == typeof(bool) && text is ("true" or "false")) return text == "true";

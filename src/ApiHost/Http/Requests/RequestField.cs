@@ -38,7 +38,8 @@ internal sealed class RequestField(string name, Type type, string description, p
 
     /// <summary>Returns the fields of a request record.</summary>
     public static IReadOnlyList<RequestField> ListFor(Type requestType) => FieldsByType.GetOrAdd(
-        requestType, static type => [.. ApiJsonSerialization.Options.GetTypeInfo(type).Properties.Where(p => p.Set is not null).Select(FromProperty)]);
+        requestType,
+        static type => [.. ApiJsonSerialization.Options.GetTypeInfo(type).Properties.Where(p => p.Set is not null).Select(FromProperty)]);
 
     public T? FindRule<T>()
         where T : ValidationAttribute => rules.OfType<T>().FirstOrDefault();

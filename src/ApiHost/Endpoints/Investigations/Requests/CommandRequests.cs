@@ -74,7 +74,10 @@ internal record ChildCommandRequest : CommandFields
         var window = RunFields.ToWindow(StartAt, StartBy, errors);
         CommandRules.CheckRequest(command, hasRunbook: runbookId is not null, hasBlock: Block is not null, hasWindow: window is not null, errors);
         if (Wrapped) command = CommandRules.Wrap(command, isTyped: (runbookId ?? Block) is null, errors);
-        return new(runbookId is null ? command : null, runbookId, RunFields.ToInputsJson(Inputs), Reason, Block, window) { IdempotencyKey = IdempotencyKey };
+        return new(runbookId is null ? command : null, runbookId, RunFields.ToInputsJson(Inputs), Reason, Block, window)
+        {
+            IdempotencyKey = IdempotencyKey,
+        };
     }
 }
 
