@@ -31,12 +31,19 @@ internal sealed class McpProtocolEndpoints(ApiSettings settings, AiAgentSignInEn
             foreach (var item in endpoint.Metadata.Where(item => item is IAcceptsMetadata or IProducesResponseTypeMetadata).ToList())
                 endpoint.Metadata.Remove(item);
         });
-        route.WithGuard(CheckOrigin)
+        route.WithGuard(CheckMediaType).WithGuard(CheckOrigin)
             .WithSummary("Call tools for AI agents over the Model Context Protocol (Streamable HTTP)")
             .AcceptsAnyJson().WithRequestExample("""{"jsonrpc":"2.0","id":1,"method":"tools/list"}""")
             .WithResponseExample("""{"jsonrpc":"2.0","id":1,"result":{"tools":[]}}""")
             .WithQuery<McpQuery>(isChecked: false)
             .ProducesErrors(ApiError.OriginNotAllowed);
+    }
+
+    private static Refusal? CheckMediaType(HttpContext context)
+    {
+        var request = context.Request;
+        if (!HttpMethods.IsPost(request.Method) || request.ContentType is null || request.HasJsonContentType()) return null;
+        return Refusal.Create(ApiError.UnsupportedMediaType, "Send the request with the content type application/json.");
     }
 
     // A page on another site must not reach this endpoint through a browser on this network (DNS rebinding).

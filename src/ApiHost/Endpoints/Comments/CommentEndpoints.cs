@@ -83,13 +83,23 @@ internal sealed class CommentEndpoints(
 
     private async ValueTask<SessionId?> ResolveSessionIdAsync(HttpContext context, bool isWrite)
     {
-        if (!isWrite) return (await sessionResolver.GetHeadOrWriteNotFoundAsync(context))?.SessionId;
-        var session = await sessionResolver.GetViewOrWriteNotFoundAsync(context);
-        if (session is null) return null;
-        if (accountLimits.CheckScope(AuthenticatedCaller.FromContext(context).Actor, session.RunbookId, session.Environment) is not { } refusal)
-            return session.SessionId;
+        var (id, refusal) = await FindSessionIdAsync(context, isWrite);
+        if (refusal is null) return id;
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return null;
+    }
+
+    private async Task<(SessionId? Id, Refusal? Refusal)> FindSessionIdAsync(HttpContext context, bool isWrite)
+    {
+        if (!isWrite)
+        {
+            var head = await sessionResolver.FindHeadAsync(context);
+            return (head.Body?.SessionId, head.Refusal);
+        }
+
+        var found = await sessionResolver.FindViewAsync(context);
+        if (found.Body is not { } run) return (null, found.Refusal);
+        return (run.SessionId, accountLimits.CheckScope(AuthenticatedCaller.FromContext(context).Actor, run.RunbookId, run.Environment));
     }
 
     /// <summary>A type of resource that can have comments.</summary>

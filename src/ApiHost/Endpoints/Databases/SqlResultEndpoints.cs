@@ -32,13 +32,13 @@ internal sealed class SqlResultEndpoints(
 
     private async Task<ApiResult<SqlResultPage>> GetPageAsync(Query<SqlResultQuery> query, ApiCaller caller, HttpContext context)
     {
-        if (await RequestSessionResolver.GetPositionOrWriteNotFoundAsync(context) is not { } position
-            || await sessions.GetStepOrWriteProblemAsync(context, position) is not { } step
-            || await sessions.GetBriefViewOrWriteNotFoundAsync(context) is not { } run)
-            return ApiResult<SqlResultPage>.ProblemWritten;
+        var foundStep = await sessions.FindStepAsync(context);
+        if (foundStep.Body is not { } step) return foundStep.Refusal!;
+        var foundRun = await sessions.FindViewAsync(context, isBrief: true);
+        if (foundRun.Body is not { } run) return foundRun.Refusal!;
         var page = query.Value.Page;
         var result = await results.ReadPageAsync(
-            databases, caller.ToAuthor(), position.Session, step, page, query.Value.Rollback, run.Grant, context.RequestAborted);
+            databases, caller.ToAuthor(), run.SessionId, step, page, query.Value.Rollback, run.Grant, context.RequestAborted);
         context.Response.Headers.CacheControl = "no-store";
         if (result.Item is not { } rows) return result.Refusal!;
         if (await previews.CanSeeRowsAsync(caller.Actor, run, step, context.RequestAborted)) return rows;

@@ -73,30 +73,6 @@ internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReade
     public ValueTask<bool> CanReadPrivateOutputAsync(HttpContext context, SessionId run) =>
         privacy.CanReadOutputAsync(AuthenticatedCaller.FromContext(context).Actor, run, context.RequestAborted);
 
-    public static async ValueTask<SessionPosition?> GetPositionOrWriteNotFoundAsync(HttpContext context)
-    {
-        if (ParseId(context) is { } id) return new(GetTenant(context), id);
-        await ProblemResponseWriter.WriteAsync(context, RunPermissions.NotFound);
-        return null;
-    }
-
-    public Task<SessionView?> GetViewOrWriteNotFoundAsync(HttpContext context) => WriteIfRefusedAsync(context, FindViewAsync(context));
-
-    public Task<SessionView?> GetBriefViewOrWriteNotFoundAsync(HttpContext context) => WriteIfRefusedAsync(context, FindViewAsync(context, true));
-
-    public Task<SessionHead?> GetHeadOrWriteNotFoundAsync(HttpContext context) => WriteIfRefusedAsync(context, FindHeadAsync(context));
-
-    public Task<StepView?> GetStepOrWriteProblemAsync(HttpContext context, SessionPosition position) =>
-        WriteIfRefusedAsync(context, FindStepAsync(context, position.EventId));
-
-    private static async Task<T?> WriteIfRefusedAsync<T>(HttpContext context, Task<ApiResult<T>> search)
-        where T : class
-    {
-        var found = await search;
-        if (found.Refusal is { } refusal) await ProblemResponseWriter.WriteAsync(context, refusal);
-        return found.Body;
-    }
-
     private static TenantId GetTenant(HttpContext context) => AuthenticatedCaller.FromContext(context).Actor.Tenant;
 
     private async Task<SessionView?> ReadViewAsync(SessionPosition position, bool isBrief, CancellationToken cancellationToken)

@@ -208,8 +208,8 @@ internal sealed partial class AdHocCommandEndpoints(
 
     private async ValueTask<ApiResult<CommandParent>> FindPausedSessionParentAsync(HttpContext context, bool isStarting)
     {
-        var session = await sessions.GetViewOrWriteNotFoundAsync(context);
-        if (session is null) return ApiResult<CommandParent>.ProblemWritten;
+        var found = await sessions.FindViewAsync(context);
+        if (found.Body is not { } session) return found.Refusal!;
         if (PausedSessionCommandRules.RefuseUnlessPaused(session) is { } refusal) return refusal;
         return new CommandParent(session.SessionId, session.TicketId, session.EnvironmentProfile, PausedSessionCommandRules.ListHosts(session))
         {

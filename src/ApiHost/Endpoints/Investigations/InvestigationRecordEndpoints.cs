@@ -25,7 +25,7 @@ internal sealed class InvestigationRecordEndpoints(
     public void Map(IEndpointRouteBuilder routes)
     {
         var investigation = routes.MapGroup("/api/v1/investigations/{id}").RequireAuthorization(AccessPolicies.Read);
-        investigation.MapGet("/evidence", async (string id, Query<NoQuery> _, HttpContext context) =>
+        investigation.MapGet("/evidence", async (string id, HttpContext context) =>
                 await DownloadEvidenceAsync(await FindInvestigationAsync(id, context), context))
             .WithSummary("Download signed evidence for the runs of an investigation's ticket")
             .ProducesContent("application/zip").WithResponseHeader(ArchiveProgressCounter.RunCountHeader, RunCountDescription, isInteger: true)
@@ -33,7 +33,7 @@ internal sealed class InvestigationRecordEndpoints(
         investigation.MapGet("/runs", async (string id, Query<PageQuery> query, HttpContext context) =>
                 await ListRunsAsync(await FindInvestigationAsync(id, context), query.Value, context))
             .WithSummary("List the commands, runbooks and undos of an investigation's ticket, newest first, without steps and without Cavra's own probes");
-        investigation.MapGet("/timeline", async (string id, Query<NoQuery> _, HttpContext context) =>
+        investigation.MapGet("/timeline", async (string id, HttpContext context) =>
                 await GetTimelineAsync(await FindInvestigationAsync(id, context), context))
             .WithSummary("Export an investigation's timeline as Markdown, without private content")
             .ProducesContent("text/markdown");

@@ -52,7 +52,8 @@ internal sealed class PeopleEndpoints(
 
     private async Task<ApiResult<RunPeople>> ListForRunAsync(HttpContext context, CancellationToken token)
     {
-        if (await sessions.GetViewOrWriteNotFoundAsync(context) is not { } run) return ApiResult<RunPeople>.ProblemWritten;
+        var found = await sessions.FindViewAsync(context);
+        if (found.Body is not { } run) return found.Refusal!;
         return await runPeople.ListAsync(run, token);
     }
 

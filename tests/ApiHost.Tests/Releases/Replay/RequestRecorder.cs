@@ -25,7 +25,7 @@ internal sealed class RequestRecorder(HttpMessageHandler inner, string file) : D
         if (response.StatusCode == HttpStatusCode.Unauthorized || ReadCaller(request) is not { } caller)
             return response;
 
-        var recorded = new ReplayRequest(request.Method.Method, request.RequestUri!.PathAndQuery)
+        var recorded = new ReplayRequest(request.Method.Method.ToUpperInvariant(), request.RequestUri!.PathAndQuery)
         {
             Caller = caller,
             Headers = RecordedHeaders.Where(request.Headers.NonValidated.Contains)
