@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.ApiHost.Tests.Teams;
 using Cavra.Actors.Targets;

@@ -47,7 +47,7 @@ public sealed class ChannelFormTests(ConsoleFixture fixture)
         await PageQualityChecker.SaveScreenshotAsync(page, "console-channels");
         (await page.ContentAsync()).ShouldNotContain("/slack");
         await row.GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
-        await dialog.GetByText(new Regex("The only channel for|Nothing depends on it")).WaitForAsync();
+        await dialog.GetByText(new Regex("The only channel for|Nothing depends on it", RegexOptions.None, Regex.InfiniteMatchTimeout)).WaitForAsync();
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
         await row.WaitForAsync(new() { State = WaitForSelectorState.Detached });
     }

@@ -15,7 +15,7 @@ public sealed class SqlDialect(SqlTokenRules tokens, SqlGrammarRules grammar, Fu
 
     internal SqlVocabulary Vocabulary => field ??= createVocabulary();
 
-    internal bool Has(SqlTokenRules rule) => (tokens & rule) != 0;
+    internal bool Has(SqlTokenRules rule) => (tokens & rule) != SqlTokenRules.None;
 
-    internal bool Has(SqlGrammarRules rule) => (grammar & rule) != 0;
+    internal bool Has(SqlGrammarRules rule) => (grammar & rule) != SqlGrammarRules.None;
 }

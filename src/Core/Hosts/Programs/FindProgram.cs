@@ -132,7 +132,7 @@ internal sealed class FindProgram : IHostProgram
         {
             Enforcement = MatchEnforcement.Limited,
             DependsOn = dependencies,
-            EmptiesDirectory = search.Tests.All(test => test is not ['-', ..] or "-depth" or "-maxdepth" or "-mindepth" or "-type" or "-xdev"),
+            EmptiesDirectory = search.Tests.All(test => test is (not ['-', ..]) or "-depth" or "-maxdepth" or "-mindepth" or "-type" or "-xdev"),
             Impacts = [.. call.Impacts.Select(impact => impact with { IsCleanup = true })],
         };
     }

@@ -106,7 +106,7 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
         var issued = JsonSerializer.Deserialize<URIBasedRefreshingCredentialHelper.SecurityCredentials>(json);
         if (issued is not { AccessKeyId.Length: > 0, SecretAccessKey.Length: > 0 })
             throw new JsonException();
-        DateTimeOffset? expiry = issued.Expiration == default ? null : issued.Expiration.ToUniversalTime();
+        DateTimeOffset? expiry = issued.Expiration == default ? null : new DateTimeOffset(issued.Expiration.ToUniversalTime());
         return new(issued.AccessKeyId, issued.SecretAccessKey, issued.Token, expiry);
     }
 

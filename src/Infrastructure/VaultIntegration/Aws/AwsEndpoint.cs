@@ -41,7 +41,7 @@ public sealed class AwsEndpoint : HttpClientFactory, IDisposable
             return $"HTTP {(int)unreadable.StatusCode} with an unreadable response";
         if (error is XmlException or FormatException)
             return "the response is unreadable";
-        if (error is not AmazonServiceException { StatusCode: > 0 } refusal)
+        if (error is not AmazonServiceException { StatusCode: >= HttpStatusCode.Continue } refusal)
             return error.GetBaseException().Message;
         if (string.IsNullOrEmpty(refusal.ErrorCode))
             return $"HTTP {(int)refusal.StatusCode}";

@@ -18,7 +18,8 @@ internal sealed class OutcomeComparer(string formerDocument, string currentDocum
     private readonly Regex[] _addedRoutes =
     [
         .. ListRoutes(currentDocument).Except(ListRoutes(formerDocument))
-            .Select(route => new Regex($"^{Regex.Replace(route, "{[a-z0-9_]+}", "[^/]+")}$", RegexOptions.NonBacktracking)),
+            .Select(route => Regex.Replace(route, "{[a-z0-9_]+}", "[^/]+", RegexOptions.NonBacktracking))
+            .Select(pattern => new Regex($"^{pattern}$", RegexOptions.NonBacktracking)),
     ];
 
     public string Compare(ReplayRequest request, ReplayOutcome former, ReplayOutcome current)

@@ -117,9 +117,9 @@ internal sealed partial class ReplayServer : IAsyncDisposable
         return _tokens[key] = _issuer.CreateToken(claims, TimeProvider.System);
     }
 
-    [GeneratedRegex("(?<=/executions/|/investigations/|/sessions/)[1-9][0-9]{0,8}(?=$|[/?])")]
+    [GeneratedRegex("(?<=/executions/|/investigations/|/sessions/)[1-9][0-9]{0,8}(?=$|[/?])", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex RunIdPattern();
 
-    [GeneratedRegex("nown (field|parameter)|takes no parameters")]
+    [GeneratedRegex("nown (field|parameter)|takes no parameters", RegexOptions.NonBacktracking)]
     private static partial Regex UnknownFieldPattern();
 }
