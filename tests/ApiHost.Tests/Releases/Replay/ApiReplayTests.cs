@@ -75,9 +75,9 @@ public sealed partial class ApiReplayTests
         return request.Variant?.StartsWith("no_such_field=", StringComparison.Ordinal) == true;
     }
 
-    [GeneratedRegex("[?&]wait=([1-9]|[12][0-9])(&|$)", RegexOptions.NonBacktracking)]
+    [GeneratedRegex("[?&]wait=([1-9]|[12][0-9])(&|$)", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
     private static partial Regex LongPollPattern();
 
-    [GeneratedRegex("^/api/v1/(sources|notification-channels|demo|hosts/[^/]+/scan)", RegexOptions.NonBacktracking)]
+    [GeneratedRegex("^/api/v1/(sources|notification-channels|demo|hosts/[^/]+/scan)", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
     private static partial Regex OutboundRoutePattern();
 }

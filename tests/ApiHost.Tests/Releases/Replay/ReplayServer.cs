@@ -120,6 +120,6 @@ internal sealed partial class ReplayServer : IAsyncDisposable
     [GeneratedRegex("(?<=/executions/|/investigations/|/sessions/)[1-9][0-9]{0,8}(?=$|[/?])", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex RunIdPattern();
 
-    [GeneratedRegex("nown (field|parameter)|takes no parameters", RegexOptions.NonBacktracking)]
+    [GeneratedRegex("nown (field|parameter)|takes no parameters", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
     private static partial Regex UnknownFieldPattern();
 }
