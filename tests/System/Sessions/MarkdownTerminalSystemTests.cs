@@ -119,7 +119,7 @@ public sealed class MarkdownTerminalSystemTests(DefaultInstallationFixture fixtu
     [Theory]
     [InlineData("subscript", "n=$(printf 'a[$%s]' '(echo injected >&2)')", "$n ... array subscript")]
     [InlineData("large", "n=$(seq 9000)", "$n ... 16 KiB")]
-    [InlineData("replaced", "n=1\nexec true", "$n ... step 1 ... completion")]
+    [InlineData("replaced", "n=$(echo 1)\nexec true", "$n ... step 1 ... completion")]
     public async Task Run_ValueCannotBeCarried_FailsBeforeStepThatNeedsIt(string name, string script, string expected)
     {
         var run = await StartPageAsync($"rb-{name}", BuildPage($"rb-{name}", ("bash", script), ("bash", "echo $((n + 1))")));
