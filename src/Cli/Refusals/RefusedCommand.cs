@@ -94,6 +94,8 @@ internal sealed class RefusedCommand(ApiCommandContext call, Problem? problem)
     /// <summary>Suggests the same command with a misspelled value corrected. Returns null if the user did not type that value.</summary>
     internal NextStep? Correct(string typed, string meant)
     {
+        // The item may already be gone, and the similar name then belongs to one that must stay.
+        if (Command.Name is "remove" or "archive") return null;
         var words = Join(Arguments, [.. Options.SelectMany(ToWords)]);
         var index = words.IndexOf(typed);
         if (index < 0) return null;

@@ -147,6 +147,22 @@ public sealed class CommandLineTests
     }
 
     [Fact]
+    public async Task RunbookRemove_UnknownRunbook_SuggestsRemovingNoOther()
+    {
+        const string NotFound = """{"code":"runbook_not_found","detail":"The runbook was not found."}""";
+        await using var api = (await StandInApi.StartAsync())
+            .AddResponse("GET /api/v1/runbooks/rb-s1/removal", NotFound, 404)
+            .AddResponse("DELETE /api/v1/runbooks/rb-s1", NotFound, 404)
+            .AddResponse("GET /api/v1/runbooks", """{"items":[{"runbook_id":"rb-d1"}]}""");
+        using var cli = new CliTestHarness(api);
+
+        (await cli.RunAsync("runbook", "remove", "rb-s1")).ShouldBe(1);
+
+        cli.Error.ShouldContain("runbook_not_found");
+        cli.Error.ShouldNotContain("remove rb-d1");
+    }
+
+    [Fact]
     public async Task RunStart_FileNameInsteadOfRunbook_SuggestsSavingIt()
     {
         await using var api = (await StandInApi.StartAsync())

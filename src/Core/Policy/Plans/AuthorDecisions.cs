@@ -20,7 +20,7 @@ public static class AuthorDecisions
         if (ListWrittenActions(runbook).ToList() is [_, ..] written)
             yield return $"In prod, on_failure applies as written for {FormatNames(written)}. The run keeps its changes, and does not pause.";
         if (runbook.Steps.Where(LacksRollback).ToList() is [_, ..] irreversible)
-            yield return $"In prod, a change runs even if it has no rollback: {FormatNames(irreversible)}.";
+            yield return $"In prod, a change without a written rollback runs even if Cavra cannot save it: {FormatNames(irreversible)}.";
     }
 
     /// <summary>
