@@ -94,13 +94,30 @@ public sealed class AssuranceValidationTests(AssuranceServerFixture fixture) : I
     }
 
     [Theory]
-    [InlineData("?limit=0")]
-    [InlineData("?limit=x")]
-    [InlineData("?offset=-1")]
-    [InlineData("?delivery_success=maybe")]
-    [InlineData("/acknowledgements/audit-delivery/worker-health?expected_interval_minutes=0")]
-    public async Task Get_InvalidQuery_Returns400(string query) =>
-        (await fixture.CreateTenant().Operator.GetAsync(DrillsPath + query)).Status.ShouldBe(400);
+    [InlineData("?limit=0", "limit")]
+    [InlineData("?limit=x", "limit")]
+    [InlineData("?limit=1&limit=2", "limit")]
+    [InlineData("?offset=-1", "offset")]
+    [InlineData("?delivery_success=maybe", "delivery_success")]
+    [InlineData("?cadence=a%07b", "cadence")]
+    [InlineData("?colour=red&limit=501", "limit")]
+    [InlineData("/dashboard?limit=1", "limit")]
+    [InlineData("/schedules/unknown?limit=1", "limit")]
+    [InlineData("/acknowledgements/audit-delivery/worker-health?expected_interval_minutes=0", "expected_interval_minutes")]
+    public async Task Get_InvalidQuery_ReturnsPlainErrorForFirstField(string query, string field)
+    {
+        var response = await fixture.CreateTenant().Operator.GetAsync(DrillsPath + query);
+        (response.Status, response.Type).ShouldBe((400, "application/json"), response.Text);
+        response["code"].GetString().ShouldBe("validation_failed");
+        response["detail"].GetString()!.Split(' ')[0].ShouldBe(field);
+    }
+
+    [Fact]
+    public async Task Get_BlankPaddedOrCapitalizedValues_AreAccepted()
+    {
+        var list = await fixture.CreateTenant().GetJsonAsync(DrillsPath + "?provider=&offset=%20&limit=%20%2B7&delivery_success=TRUE");
+        list.GetProperty("limit").GetInt32().ShouldBe(7);
+    }
 
     [Fact]
     public async Task BulkAcknowledge_OneUnknownSchedule_StoresNothing()

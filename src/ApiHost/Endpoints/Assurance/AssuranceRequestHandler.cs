@@ -1,11 +1,9 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
-using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -28,143 +26,65 @@ internal sealed record AssuranceRequestContext(PublicFieldReader Fields, Actor A
 internal delegate Func<Task<AssuranceReply>> AssuranceRequestBinder(AssuranceRequestContext request);
 
 /// <summary>
-/// Implements the HTTP conventions of the assurance API, which differ from the rest of the API. Errors have the form
-/// <c>{"code", "detail"}</c>, all input is screened for secrets, and connector addresses are hidden from viewers.
+/// Maps the assurance commands. Their bodies are screened for secrets and read with <see cref="PublicFieldReader"/>, because the contract
+/// has its own rules for values (docs/adr/0023-minimal-apis.md).
 /// </summary>
 internal sealed class AssuranceRequestHandler(IdempotentRequestExecutor idempotentRequests)
 {
     private const string ReplayedHeader = "Idempotent-Replayed";
 
-    /// <summary>
-    /// Maps an idempotent POST endpoint. The OpenAPI body schema is derived from the fields that <paramref name="binder"/> reads.
-    /// </summary>
-    public IEndpointConventionBuilder MapPost(IEndpointRouteBuilder routes, string pattern, string schemaName, AssuranceRequestBinder binder) =>
-        routes.MapPost(pattern, context => HandleCommandAsync(context, binder))
-            .WithPlainErrors()
-            .WithIdempotencyKey()
-            .AcceptsSchema(schemaName, () => BuildShape(binder));
+    public RouteHandlerBuilder MapPost(IEndpointRouteBuilder routes, string pattern, string schemaName, AssuranceRequestBinder binder) =>
+        DescribeBody(routes.MapPost(pattern, CreateHandler(binder)), schemaName, binder).WithIdempotencyKey();
 
-    /// <summary>Describes a body by recording the fields that <paramref name="binder"/> reads.</summary>
-    public static ObjectShape BuildShape(AssuranceRequestBinder binder) =>
-        PublicFieldReader.BuildShape(fields => binder(new(fields, Actor.ForSystem(new("nobody")), "id", "", null)));
+    public RouteHandlerBuilder MapPut(IEndpointRouteBuilder routes, string pattern, string schemaName, AssuranceRequestBinder binder) =>
+        DescribeBody(routes.MapPut(pattern, CreateHandler(binder)), schemaName, binder);
 
-    /// <summary>
-    /// Reads the body, screens it for secrets, executes the request, and writes the result or an error response (400, 404 or 422).
-    /// </summary>
-    /// <param name="binder">Reads all fields. The function that it returns runs only if the body has no unknown fields.</param>
-    public async Task HandleCommandAsync(HttpContext context, AssuranceRequestBinder binder)
+    /// <summary>Replaces an invalid ID from a request path with an empty string, which matches no resource.</summary>
+    public static string SanitizeId(string? id) => id is { Length: <= PublicFieldReader.MaxLabelLength } && !id.Any(char.IsControl) ? id : "";
+
+    /// <summary>Derives the body's schema from the fields that <paramref name="binder"/> reads.</summary>
+    private static RouteHandlerBuilder DescribeBody(RouteHandlerBuilder route, string schemaName, AssuranceRequestBinder binder) => route
+        .WithPlainErrors()
+        .AllowEmptyBody()
+        .AcceptsSchema(schemaName, () => PublicFieldReader.BuildShape(fields => binder(new(fields, Actor.ForSystem(new("nobody")), "id", "", null))));
+
+    private Func<JsonElement, ApiCaller, HttpContext, Task<IResult>> CreateHandler(AssuranceRequestBinder binder) =>
+        (body, caller, context) => HandleAsync(body, caller, context, binder);
+
+    private async Task<IResult> HandleAsync(JsonElement body, ApiCaller caller, HttpContext context, AssuranceRequestBinder binder)
     {
-        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
-        using var body = await ReadBodyOrWriteErrorAsync(context, optional: true);
-        if (body is null) return;
+        if (SensitiveDataGuard.FindViolationInBody(body) is { } secretError) return new PlainError(ApiError.ValidationFailed, secretError);
+        var errors = new FieldErrors();
+        var idempotency = IdempotencyKeyReader.ReadMark(context, body, errors);
+        if (errors.HasErrors) return PlainError.FromFieldErrors(errors);
+        context.Features.Set(idempotency);
         try
         {
-            var secretError = SensitiveDataGuard.FindViolationInBody(body.RootElement);
-            if (secretError is not null) throw new ContractViolationException(secretError);
-            var idempotency = ReadIdempotencyKey(context) is { } key
-                ? new IdempotencyMark(key, RequestDigest.Compute(body.RootElement), $"{context.Request.Method} {context.Request.Path}")
-                : null;
-            var request = new AssuranceRequestContext(
-                new(body.RootElement), actor, GetRouteId(context), RequestTrace.GetOrCreate(context).TraceId, idempotency);
+            var id = SanitizeId(context.GetRouteValue("id") as string);
+            var request = new AssuranceRequestContext(new(body), caller.Actor, id, caller.TraceId, idempotency);
             var execute = binder(request);
             request.Fields.ThrowIfUnknownFields();
-            await idempotentRequests.ExecuteOrReplayAsync(context, actor.Tenant, idempotency, checkStoreFirst: true, async _ =>
-            {
-                await WriteReplyAsync(context, request, await execute());
-                return true;
-            });
+            var result = await idempotentRequests.ExecuteAsync<JsonNode>(context, async () => ToResult(await execute(), caller.Actor, context));
+            if (result.Refusal is { } refusal) return new PlainError(ApiError.FromWire(refusal.Code), refusal.Detail);
+            return result;
         }
         catch (ContractViolationException e)
         {
-            await WriteContractViolationAsync(context, e);
+            return new PlainError(ApiError.ValidationFailed, e.Message);
         }
     }
 
-    /// <summary>
-    /// Writes the JSON document that <paramref name="loadDocument"/> returns. Responds with 400 for an invalid query and 404 if the document is
-    /// null.
-    /// </summary>
-    public static async Task HandleQueryAsync(HttpContext context, Func<AssuranceQueryReader, TenantId, Task<string?>> loadDocument)
+    private static ApiResult<JsonNode> ToResult(AssuranceReply reply, Actor actor, HttpContext context)
     {
-        try
-        {
-            var query = new AssuranceQueryReader(context);
-            var json = await loadDocument(query, AuthenticatedCaller.FromContext(context).Actor.Tenant);
-            query.ThrowIfUnknownParameters();
-            if (json is not null)
-                await Http.ApiResponseWriter.WriteBytesAsync(
-                    context, StatusCodes.Status200OK, "application/json", Encoding.UTF8.GetBytes(RedactForViewer(context, json)));
-            else
-                await WriteErrorAsync(context, StatusCodes.Status404NotFound, ApiError.NotFound, "The resource was not found.");
-        }
-        catch (ContractViolationException e)
-        {
-            await WriteContractViolationAsync(context, e);
-        }
-    }
-
-    /// <summary>
-    /// Hides connector addresses in the document if the caller is only a viewer. All other roles work with connectors and see the
-    /// addresses.
-    /// </summary>
-    private static string RedactForViewer(HttpContext context, string json)
-    {
-        if (AuthenticatedCaller.FromContext(context).Actor.Roles.Any(r => r != Roles.Viewer && Roles.All.Contains(r))) return json;
-        var document = JsonNode.Parse(json)!;
-        SensitiveDataGuard.RedactProviderAddresses(document);
-        return AssuranceJsonSerializer.Serialize(document);
-    }
-
-    /// <summary>Reads the body as a JSON object. Returns null after writing a 413, 415 or 422 response.</summary>
-    public static ValueTask<JsonDocument?> ReadBodyOrWriteErrorAsync(HttpContext context, bool optional) =>
-        RequestBodyReader.ReadJsonDocumentAsync(context, optional, static (context, code, detail) =>
-            WriteErrorAsync(context, code == ApiError.MalformedBody ? StatusCodes.Status422UnprocessableEntity : code.Status, code, detail)
-        );
-
-    /// <summary>Writes a 400 response for a request that violates the assurance contract.</summary>
-    public static Task WriteContractViolationAsync(HttpContext context, ContractViolationException violation) =>
-        WriteErrorAsync(context, StatusCodes.Status400BadRequest, ApiError.ValidationFailed, violation.Message);
-
-    /// <summary>Writes an error in the assurance API's format, with the same stable error code that the other endpoints use.</summary>
-    private static Task WriteErrorAsync(HttpContext context, int status, ApiError code, string detail) =>
-        Http.ApiResponseWriter.WriteJsonAsync(context, status, json =>
-    {
-        json.WriteStartObject();
-        json.WriteString("code", code);
-        json.WriteString("detail", detail);
-        json.WriteEndObject();
-    });
-
-    /// <summary>Returns the ID in the request path. An invalid ID becomes an empty string, which matches no resource.</summary>
-    public static string GetRouteId(HttpContext context) =>
-        context.Request.RouteValues["id"] is string { Length: <= PublicFieldReader.MaxLabelLength } id && !id.Any(char.IsControl) ? id : "";
-
-    private async Task WriteReplyAsync(HttpContext context, AssuranceRequestContext request, AssuranceReply reply)
-    {
-        if (reply.Refusal is { } refusal)
-        {
-            var status = ApiError.FromWire(refusal.Code).Status;
-            if (status == StatusCodes.Status503ServiceUnavailable) context.Response.Headers.RetryAfter = "2";
-            await WriteErrorAsync(context, status, ApiError.FromWire(refusal.Code), refusal.Detail);
-            return;
-        }
-
-        var response = JsonNode.Parse(reply.Json!)!.AsObject();
+        if (reply.Refusal is { } refusal) return refusal;
+        var response = JsonNode.Parse(reply.Json!)!;
         response["actor"] = new JsonObject
         {
-            ["subject"] = request.Actor.Subject,
-            ["tenant_id"] = request.Actor.Tenant.Value,
-            ["roles"] = new JsonArray([.. request.Actor.Roles.Select(r => (JsonNode)JsonValue.Create(r))]),
+            ["subject"] = actor.Subject,
+            ["tenant_id"] = actor.Tenant.Value,
+            ["roles"] = new JsonArray([.. actor.Roles.Select(r => (JsonNode)JsonValue.Create(r))]),
         };
         if (reply.Replayed) context.Response.Headers[ReplayedHeader] = "true";
-        await idempotentRequests.StoreAndWriteResponseAsync(context, request.Actor.Tenant, request.Idempotency, StatusCodes.Status200OK,
-            Encoding.UTF8.GetBytes(AssuranceJsonSerializer.Serialize(response)));
+        return response;
     }
-
-    private static string? ReadIdempotencyKey(HttpContext context) => context.Request.Headers[IdempotencyKeyReader.HeaderName] switch
-    {
-        { Count: 0 } => null,
-        { Count: 1 } values when values[0] is { } key && IdempotencyKeyReader.IsValidKey(key) => key,
-        _ => throw new ContractViolationException($"{IdempotencyKeyReader.HeaderName} must be 1 to 255 visible ASCII characters"),
-    };
 }

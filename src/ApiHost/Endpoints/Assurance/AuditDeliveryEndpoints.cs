@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
@@ -46,12 +47,10 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
             .RequireAuthorization(AccessPolicies.Operator);
         group.MapGet("/worker-runs", ListRetryWorkerRunsAsync)
             .WithSummary("List runs of the retry worker, newest first")
-            .WithResponseExample(AssuranceExamples.EvidenceList)
-            .WithQuery<RetryWorkerRunQuery>(isChecked: false);
+            .WithResponseExample(AssuranceExamples.EvidenceList);
         group.MapGet("/worker-dashboard", GetRetryWorkerDashboardAsync)
             .WithSummary("Get statistics for runs of the retry worker")
-            .WithResponseExample(AssuranceExamples.WorkerDashboard)
-            .WithQuery<RetryWorkerRunQuery>(isChecked: false);
+            .WithResponseExample(AssuranceExamples.WorkerDashboard);
     }
 
     private Func<Task<AssuranceReply>> BindExportAudit(AssuranceRequestContext input)
@@ -114,40 +113,27 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
         return () => GetAuditWorker(request.Actor).RunOnceAsync(command);
     }
 
-    private Task ListRetryWorkerRunsAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (query, tenant) =>
-        {
-            var (limit, offset) = (query.Limit, query.Offset);
-            return AssuranceJsonSerializer.Serialize(
-                AssuranceDashboardBuilder.BuildListResponse(
-                    "acknowledgement-audit-delivery-worker-history",
-                    await QueryRetryWorkerRunsAsync(tenant, query.GetBoolean("dry_run"), limit, offset, context.RequestAborted),
-                    limit,
-                    offset
-                )
-            );
-        });
-
-    private Task GetRetryWorkerDashboardAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (query, tenant) =>
+    private async Task<IResult> ListRetryWorkerRunsAsync(Query<RetryWorkerRunQuery> query, ApiCaller caller, CancellationToken token)
     {
-        var (dryRun, limit, offset) = (query.GetBoolean("dry_run"), Math.Min(query.Limit, AssuranceDashboardBuilder.MaxLatestRows), query.Offset);
-        var newest = await QueryRetryWorkerRunsAsync(tenant, dryRun, 1, 0, context.RequestAborted);
-        var latest = await QueryRetryWorkerRunsAsync(tenant, dryRun, limit, offset, context.RequestAborted);
-        var dryRunCount = dryRun == false ? 0 : (await QueryRetryWorkerRunsAsync(tenant, true, 1, 0, context.RequestAborted)).Total;
-        return AssuranceJsonSerializer.Serialize(
-            AssuranceDashboardBuilder.BuildRetryWorkerDashboard(newest, dryRunCount, latest.Rows, time.GetUtcNow()));
-    });
-
-    private Task<EvidencePage> QueryRetryWorkerRunsAsync(TenantId tenant, bool? dryRun, int limit, int offset, CancellationToken cancellationToken)
-    {
-        var fields = AssuranceQueryReader.BuildFieldFilters(("dry_run", dryRun is { } isDryRun ? (isDryRun ? "true" : "false") : null));
-        return reader.ListEvidenceAsync(
-            tenant,
-            new() { Kinds = [AssuranceNames.GetMetadataKind(AssuranceNames.WorkerRun)], Fields = fields },
-            limit,
-            offset,
-            cancellationToken
-        );
+        const string Kind = "acknowledgement-audit-delivery-worker-history";
+        var request = query.Value;
+        var page = await ListRunsAsync(request, caller.Tenant, token);
+        return AssuranceResults.FromDocument(AssuranceDashboardBuilder.BuildListResponse(Kind, page, request.Limit, request.Offset), caller);
     }
+
+    private async Task<IResult> GetRetryWorkerDashboardAsync(Query<RetryWorkerRunQuery> query, ApiCaller caller, CancellationToken token)
+    {
+        var request = query.Value;
+        var newest = await ListRunsAsync(request with { Limit = 1, Offset = 0 }, caller.Tenant, token);
+        var limit = Math.Min(request.Limit, AssuranceDashboardBuilder.MaxLatestRows);
+        var latest = await ListRunsAsync(request with { Limit = limit }, caller.Tenant, token);
+        var dryRunCount = request.DryRun == false ? 0 : (await ListRunsAsync(new() { DryRun = true, Limit = 1 }, caller.Tenant, token)).Total;
+        var dashboard = AssuranceDashboardBuilder.BuildRetryWorkerDashboard(newest, dryRunCount, latest.Rows, time.GetUtcNow());
+        return AssuranceResults.FromDocument(dashboard, caller);
+    }
+
+    private Task<EvidencePage> ListRunsAsync(RetryWorkerRunQuery query, TenantId tenant, CancellationToken token) =>
+        reader.ListEvidenceAsync(tenant, query.ToFilter(), query.Limit, query.Offset, token);
 
     private IAuditWorker GetAuditWorker(Actor actor) => grains.GetGrain<IAuditWorker>(actor.Tenant.Value);
 }

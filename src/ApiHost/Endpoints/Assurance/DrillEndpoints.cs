@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
@@ -23,20 +24,20 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
         var group = routes.MapGroup(BasePath).WithPlainErrors().RequireAuthorization(AccessPolicies.Read);
         group.MapGet("", ListEvidenceAsync)
             .WithSummary("List records of rollback drills and audit package deliveries, newest first")
-            .WithResponseExample(AssuranceExamples.EvidenceList)
-            .WithQuery<DrillRecordQuery>(isChecked: false);
+            .WithResponseExample(AssuranceExamples.EvidenceList);
         group.MapGet("/dashboard", GetDashboardAsync)
             .WithSummary("Get statistics for rollback drill notifications")
-            .WithResponseExample(AssuranceExamples.Dashboard);
+            .WithResponseExample(AssuranceExamples.Dashboard)
+            .WithQuery<NoQuery>();
         group.MapGet("/schedules/{id}", GetScheduleAsync)
             .WithSummary("Get a drill schedule and its status")
             .ProducesJson<DrillScheduleView>()
+            .WithQuery<NoQuery>()
             .ProducesErrors(ApiError.NotFound);
 
         var changes = group.MapGroup("").RequireAuthorization(AccessPolicies.Operator);
-        changes.MapPut("/schedules/{id}", context => handler.HandleCommandAsync(context, BindPutSchedule))
+        handler.MapPut(changes, "/schedules/{id}", "DrillScheduleRequest", BindPutSchedule)
             .WithSummary("Create or update a drill schedule")
-            .AcceptsSchema("DrillScheduleRequest", () => AssuranceRequestHandler.BuildShape(BindPutSchedule))
             .WithRequestExample(ScheduleExample)
             .ProducesJson<DrillScheduleView>();
         handler.MapPost(changes, "/deliver", "DrillNotificationRequest", BindDeliverNotifications)
@@ -56,55 +57,34 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
             .ProducesErrors(ApiError.NotFound);
     }
 
-    private Task ListEvidenceAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (query, tenant) =>
-        {
-            var filter = new EvidenceFilter
-            {
-                Kinds = query.ReadText("metadata_kind") is { } kind ? [kind] : null,
-                Provider = query.GetNormalizedName("provider"),
-                Fields = AssuranceQueryReader.BuildFieldFilters(
-                    ("schedule_id", query.ReadText("schedule_id")),
-                    ("acknowledgement_state", query.GetNormalizedName("acknowledgement_state")),
-                    ("connector_delivery_source", query.ReadText("connector_delivery_source")),
-                    ("delivery_success", FormatBoolean(query.GetBoolean("delivery_success"))),
-                    ("alert_level", query.GetNormalizedName("alert_level")),
-                    ("audit_id", query.ReadText("audit_id")),
-                    ("delivery_id", query.ReadText("delivery_id")),
-                    ("cadence", query.ReadText("cadence"))
-                ),
-            };
-            var (limit, offset) = (query.Limit, query.Offset);
-            return AssuranceJsonSerializer.Serialize(
-                AssuranceDashboardBuilder.BuildListResponse(
-                    "notification-history", await reader.ListEvidenceAsync(tenant, filter, limit, offset, context.RequestAborted), limit, offset)
-            );
-        });
+    private async Task<IResult> ListEvidenceAsync(Query<DrillRecordQuery> query, ApiCaller caller, CancellationToken token)
+    {
+        var request = query.Value;
+        var page = await reader.ListEvidenceAsync(caller.Tenant, request.ToFilter(), request.Limit, request.Offset, token);
+        var list = AssuranceDashboardBuilder.BuildListResponse("notification-history", page, request.Limit, request.Offset);
+        return AssuranceResults.FromDocument(list, caller);
+    }
 
-    private Task GetDashboardAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (_, tenant) =>
-        {
-            var counts = await reader.CountEvidenceByKindAsync(tenant, context.RequestAborted);
-            var outstanding = await reader.GetOutstandingAcknowledgementsAsync(
-                tenant,
-                AssuranceNames.GetMetadataKind(AssuranceNames.NotificationPlan),
-                AssuranceNames.GetMetadataKind(AssuranceNames.NotificationAck),
-                context.RequestAborted
-            );
-            var latest = await reader.ListEvidenceAsync(tenant, new(), AssuranceDashboardBuilder.MaxLatestRows, 0, context.RequestAborted);
-            return AssuranceJsonSerializer.Serialize(
-                AssuranceDashboardBuilder.BuildNotificationDashboard(counts, outstanding, latest.Rows, time.GetUtcNow()));
-        });
+    private async Task<IResult> GetDashboardAsync(ApiCaller caller, CancellationToken token)
+    {
+        var counts = await reader.CountEvidenceByKindAsync(caller.Tenant, token);
+        var planKind = AssuranceNames.GetMetadataKind(AssuranceNames.NotificationPlan);
+        var acknowledgementKind = AssuranceNames.GetMetadataKind(AssuranceNames.NotificationAck);
+        var outstanding = await reader.GetOutstandingAcknowledgementsAsync(caller.Tenant, planKind, acknowledgementKind, token);
+        var latest = await reader.ListEvidenceAsync(caller.Tenant, new(), AssuranceDashboardBuilder.MaxLatestRows, 0, token);
+        var dashboard = AssuranceDashboardBuilder.BuildNotificationDashboard(counts, outstanding, latest.Rows, time.GetUtcNow());
+        return AssuranceResults.FromDocument(dashboard, caller);
+    }
 
-    private Task GetScheduleAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (_, tenant) =>
-        {
-            var id = AssuranceRequestHandler.GetRouteId(context);
-            if (await reader.FindStateAsync(tenant, "drill-schedule", id, context.RequestAborted) is not { } stored)
-                return id == DrillPlanner.DefaultScheduleId
-                    ? AssuranceJsonSerializer.Serialize(DrillPlanner.ToView(DrillPlanner.CreateDefaultSchedule(id), time.GetUtcNow()))
-                    : null;
-            using var json = JsonDocument.Parse(stored);
-            return AssuranceJsonSerializer.Serialize(
-                DrillPlanner.ToView(AssuranceJsonSerializer.Deserialize<DrillSchedule>(json.RootElement), time.GetUtcNow()));
-        });
+    private async Task<IResult> GetScheduleAsync(string id, ApiCaller caller, CancellationToken token)
+    {
+        var stored = await reader.FindStateAsync(caller.Tenant, "drill-schedule", AssuranceRequestHandler.SanitizeId(id), token);
+        if (stored is null && id != DrillPlanner.DefaultScheduleId) return AssuranceResults.NotFound;
+        var schedule = stored is null
+            ? DrillPlanner.CreateDefaultSchedule(id)
+            : AssuranceJsonSerializer.Deserialize<DrillSchedule>(JsonElement.Parse(stored));
+        return AssuranceResults.FromDocument(DrillPlanner.ToView(schedule, time.GetUtcNow()), caller);
+    }
 
     private Func<Task<AssuranceReply>> BindPutSchedule(AssuranceRequestContext request)
     {
@@ -188,8 +168,6 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
                 ? new TimeWindow(start, end)
                 : throw fields.CreateViolation(name, "must contain {start, end} objects with start before end");
         });
-
-    private static string? FormatBoolean(bool? flag) => flag is { } value ? (value ? "true" : "false") : null;
 
     private IDrillSchedule GetScheduleGrain(Actor actor, string id) => grains.GetGrain<IDrillSchedule>(AssuranceGrainKey.Create(actor.Tenant, id));
 

@@ -74,11 +74,11 @@ internal sealed class HandoffEndpoints(IGrainFactory grains, IAssuranceReader re
         return TypedResults.Text(AssuranceJsonSerializer.Serialize(response), MediaTypeNames.Application.Json);
     }
 
-    private async Task<IResult> GetAsync(ApiCaller caller, HttpContext context) =>
-        ToResult(await GetHandoffGrain(caller.Tenant, AssuranceRequestHandler.GetRouteId(context)).GetHandoffAsync());
+    private async Task<IResult> GetAsync(string id, ApiCaller caller) =>
+        ToResult(await GetHandoffGrain(caller.Tenant, AssuranceRequestHandler.SanitizeId(id)).GetHandoffAsync());
 
-    private async Task<IResult> EndAsync(ApiCaller caller, HttpContext context) =>
-        ToResult(await GetHandoffGrain(caller.Tenant, AssuranceRequestHandler.GetRouteId(context)).EndHandoffAsync(caller.Actor, caller.TraceId));
+    private async Task<IResult> EndAsync(string id, ApiCaller caller) =>
+        ToResult(await GetHandoffGrain(caller.Tenant, AssuranceRequestHandler.SanitizeId(id)).EndHandoffAsync(caller.Actor, caller.TraceId));
 
     private async Task<IResult> AcceptAsync(JsonElement body, ApiCaller caller, HttpContext context)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
@@ -10,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 /// <summary>Endpoints that report the retry worker's health and that send, list and acknowledge health alerts.</summary>
 internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranceReader reader, AssuranceRequestHandler handler, TimeProvider time)
 {
-    private const int MaxMinutes = 525_600;
+    private const int MaxMinutes = HealthQuery.MaxMinutes;
     private static readonly string[] HealthEvidenceKinds =
     [
         AssuranceNames.GetMetadataKind(AssuranceNames.HealthAlertPlan),
@@ -23,15 +24,14 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
         var group = routes.MapGroup(AuditDeliveryEndpoints.BasePath).WithPlainErrors().RequireAuthorization(AccessPolicies.Read);
         group.MapGet("/worker-health", GetHealthAsync)
             .WithSummary("Get the current health of the retry worker")
-            .ProducesJson<WorkerHealth>()
-            .WithQuery<HealthQuery>(isChecked: false);
+            .ProducesJson<WorkerHealth>();
         group.MapGet("/worker-health-alerts", ListHealthAlertsAsync)
             .WithSummary("List health alerts for the retry worker, with their deliveries and acknowledgements, newest first")
-            .WithResponseExample(AssuranceExamples.EvidenceList)
-            .WithQuery<HealthAlertQuery>(isChecked: false);
+            .WithResponseExample(AssuranceExamples.EvidenceList);
         group.MapGet("/worker-health-alert-dashboard", GetHealthAlertDashboardAsync)
             .WithSummary("Get statistics for alerts about the health of the retry worker")
-            .WithResponseExample(AssuranceExamples.Dashboard);
+            .WithResponseExample(AssuranceExamples.Dashboard)
+            .WithQuery<NoQuery>();
         handler.MapPost(group, "/worker-health-alerts/deliver", "HealthAlertRequest", BindDeliverHealthAlert)
             .WithSummary("Send an alert about the health of the retry worker to notification connectors. Nothing is sent if the worker is healthy or the alert is a duplicate")
             .WithRequestExample("""{"provider":"all","suppression_window_minutes":60}""")
@@ -45,59 +45,34 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
             .RequireAuthorization(AccessPolicies.Operator);
     }
 
-    private Task GetHealthAsync(HttpContext context) =>
-        AssuranceRequestHandler.HandleQueryAsync(context, async (query, tenant) =>
-            (
-                await GetAuditWorker(tenant)
-                    .GetHealthAsync(
-                        new(
-                            query.GetInteger("expected_interval_minutes", 30, 1, MaxMinutes),
-                            query.GetInteger("stale_metadata_minutes", 120, 1, MaxMinutes)
-                        )
-                    )
-            ).Json
-        );
+    private async Task<IResult> GetHealthAsync(Query<HealthQuery> query, ApiCaller caller)
+    {
+        var reply = await GetAuditWorker(caller.Tenant).GetHealthAsync(new(query.Value.ExpectedIntervalMinutes, query.Value.StaleMetadataMinutes));
+        return reply.Json is { } json ? AssuranceResults.FromJson(json, caller) : AssuranceResults.NotFound;
+    }
 
-    private Task ListHealthAlertsAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (query, tenant) =>
-        {
-            var filter = new EvidenceFilter
-            {
-                Kinds = query.ReadText("metadata_kind") is { } kind ? [kind] : [.. HealthEvidenceKinds],
-                HealthOnly = true,
-                Provider = query.GetNormalizedName("provider"),
-                Suppressed = query.GetBoolean("suppressed"),
-                Fields = AssuranceQueryReader.BuildFieldFilters(
-                    ("health_id", query.ReadText("health_id")),
-                    ("acknowledgement_state", query.GetNormalizedName("acknowledgement_state"))
-                ),
-            };
-            var (limit, offset) = (query.Limit, query.Offset);
-            return AssuranceJsonSerializer.Serialize(
-                AssuranceDashboardBuilder.BuildListResponse(
-                    "acknowledgement-audit-delivery-worker-health-alert-history",
-                    await reader.ListEvidenceAsync(tenant, filter, limit, offset, context.RequestAborted),
-                    limit,
-                    offset
-                )
-            );
-        });
+    private async Task<IResult> ListHealthAlertsAsync(Query<HealthAlertQuery> query, ApiCaller caller, CancellationToken token)
+    {
+        const string Kind = "acknowledgement-audit-delivery-worker-health-alert-history";
+        var request = query.Value;
+        var filter = request.ToFilter();
+        if (request.MetadataKind is null) filter = filter with { Kinds = [.. HealthEvidenceKinds] };
+        var page = await reader.ListEvidenceAsync(caller.Tenant, filter, request.Limit, request.Offset, token);
+        return AssuranceResults.FromDocument(AssuranceDashboardBuilder.BuildListResponse(Kind, page, request.Limit, request.Offset), caller);
+    }
 
-    private Task GetHealthAlertDashboardAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (_, tenant) =>
-        {
-            var newestPlan = await reader.ListEvidenceAsync(tenant, new() { Kinds = [HealthEvidenceKinds[0]] }, 1, 0, context.RequestAborted);
-            var suppressedCount = newestPlan.Rows is [var plan] ? JsonNode.Parse(plan)!["suppressed_providers"]!.AsArray().Count : 0;
-            var latest = await reader.ListEvidenceAsync(tenant, new() { Kinds = [.. HealthEvidenceKinds], HealthOnly = true },
-                AssuranceDashboardBuilder.MaxLatestRows, 0, context.RequestAborted);
-            return AssuranceJsonSerializer.Serialize(
-                AssuranceDashboardBuilder.BuildHealthAlertDashboard(
-                    await reader.CountEvidenceByKindAsync(tenant, context.RequestAborted),
-                    suppressedCount,
-                    await reader.GetOutstandingAcknowledgementsAsync(tenant, HealthEvidenceKinds[0], HealthEvidenceKinds[1], context.RequestAborted),
-                    latest.Rows,
-                    time.GetUtcNow()
-                )
-            );
-        });
+    private async Task<IResult> GetHealthAlertDashboardAsync(ApiCaller caller, CancellationToken token)
+    {
+        var tenant = caller.Tenant;
+        var newestPlan = await reader.ListEvidenceAsync(tenant, new() { Kinds = [HealthEvidenceKinds[0]] }, 1, 0, token);
+        var suppressedCount = newestPlan.Rows is [var plan] ? JsonNode.Parse(plan)!["suppressed_providers"]!.AsArray().Count : 0;
+        var filter = new EvidenceFilter { Kinds = [.. HealthEvidenceKinds], HealthOnly = true };
+        var latest = await reader.ListEvidenceAsync(tenant, filter, AssuranceDashboardBuilder.MaxLatestRows, 0, token);
+        var counts = await reader.CountEvidenceByKindAsync(tenant, token);
+        var outstanding = await reader.GetOutstandingAcknowledgementsAsync(tenant, HealthEvidenceKinds[0], HealthEvidenceKinds[1], token);
+        var dashboard = AssuranceDashboardBuilder.BuildHealthAlertDashboard(counts, suppressedCount, outstanding, latest.Rows, time.GetUtcNow());
+        return AssuranceResults.FromDocument(dashboard, caller);
+    }
 
     private Func<Task<AssuranceReply>> BindDeliverHealthAlert(AssuranceRequestContext request)
     {

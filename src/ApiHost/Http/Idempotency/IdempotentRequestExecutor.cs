@@ -87,13 +87,6 @@ internal sealed class IdempotentRequestExecutor(
         }
     }
 
-    /// <summary>Stores the response for later replay and then sends it. Use this for requests whose response is not a session.</summary>
-    public async Task StoreAndWriteResponseAsync(HttpContext context, TenantId tenant, IdempotencyMark? mark, int status, byte[] body)
-    {
-        await StoreResponseAsync(context, tenant, mark, status, body);
-        await Http.ApiResponseWriter.WriteBytesAsync(context, status, "application/json", body);
-    }
-
     /// <summary>Stores the response that a typed handler is about to return, for later replay.</summary>
     public async Task StoreResponseAsync(HttpContext context, TenantId tenant, IdempotencyMark? mark, int status, byte[] body)
     {

@@ -37,31 +37,42 @@ internal sealed record CheckedQuery(object Value)
         foreach (var field in fields)
         {
             var values = context.Request.Query[field.Name];
+            if (route.UsesPlainErrors) values = Normalize(values, field);
             if (values.Count == 0) continue;
             if (FindProblem(values, field) is { } problem) errors.Fail(field.Name, problem);
             else if (field.IsList) json[field.Name] = new JsonArray([.. values.Select(text => ToJson(text ?? "", field.ItemType))]);
             else json[field.Name] = ToJson(values[0] ?? "", field.Type);
         }
 
-        if (!route.IgnoresUnknownQuery)
-        {
-            var known = fields.Select(field => field.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
-            foreach (var (name, problem) in FindUnknownParameters(context.Request, known)) errors.Fail(name, problem);
-        }
-
         var valid = new RequestChecker(context, errors).Check(JsonElement.Parse(json.ToJsonString()), route.QueryType!);
+        if (!route.IgnoresUnknownQuery) ReportUnknownParameters(context.Request, fields, errors);
         return new(JsonSerializer.Deserialize(valid, route.QueryType!, ApiJsonSerialization.Options)!);
     }
 
     /// <summary>
-    /// Returns the request's unknown parameters, each with an error message. Ignoring a misspelled filter would return more results than
-    /// intended. Names that start with <c>_</c> are reserved for the client, for example for cache busting.
+    /// Ignoring a misspelled filter would return more results than intended. Names that start with <c>_</c> are reserved for the client,
+    /// for example for cache busting.
     /// </summary>
-    public static IEnumerable<(string Name, string Problem)> FindUnknownParameters(HttpRequest request, IReadOnlySet<string> knownNames) =>
-        request.Query.Keys.Where(name => !knownNames.Contains(name) && !name.StartsWith('_'))
-            .Select(name => (name, DescribeUnknown(name, knownNames)));
+    private static void ReportUnknownParameters(HttpRequest request, IReadOnlyList<RequestField> fields, FieldErrors errors)
+    {
+        var known = fields.Select(field => field.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        foreach (var name in request.Query.Keys.Where(name => !known.Contains(name) && !name.StartsWith('_')))
+            errors.Fail(name, DescribeUnknown(name, known));
+    }
 
-    private static string DescribeUnknown(string name, IReadOnlySet<string> knownNames)
+    /// <summary>The assurance contract ignores a blank value, surrounding whitespace, a plus sign and the case of a Boolean.</summary>
+    private static StringValues Normalize(StringValues values, RequestField field)
+    {
+        if (values.Count == 0 || string.IsNullOrWhiteSpace(values[0])) return StringValues.Empty;
+        if (values.Count > 1) return values;
+        var text = values[0]!.Trim();
+        if (field.Type == typeof(bool)) return text.ToLowerInvariant();
+        if (field.Type == typeof(int) && int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
+            return number.ToString(CultureInfo.InvariantCulture);
+        return text;
+    }
+
+    private static string DescribeUnknown(string name, HashSet<string> knownNames)
     {
         if (knownNames.Count == 0) return "is not supported: this endpoint takes no parameters";
         var hint = SpellingSuggester.FindClosestMatch(name, knownNames) is { } suggestion ? $" Did you mean {suggestion}?" : "";

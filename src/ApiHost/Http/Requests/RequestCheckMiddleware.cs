@@ -2,6 +2,7 @@ using System.Net.Mime;
 using System.Reflection;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.Application.Validation;
+using Cavra.Actors.Wire;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Cavra.Actors.ApiHost.Http.Requests;
@@ -41,15 +42,17 @@ internal sealed class RequestCheckMiddleware(RouteDescription route, bool handle
         var errors = new RequestErrors();
         if (route.BodyType is { } type)
         {
-            using var body = await RequestBodyReader.ReadJsonDocumentAsync(context, route.AllowsEmptyBody, maxBytes: route.MaxBodyBytes);
+            Func<HttpContext, ApiError, string, Task>? writeError = route.UsesPlainErrors ? PlainError.WriteAsync : null;
+            using var body = await RequestBodyReader.ReadJsonDocumentAsync(context, route.AllowsEmptyBody, writeError, route.MaxBodyBytes);
             if (body is null) return;
             CheckBody(context, body.RootElement, type, errors);
         }
 
         if (route is { QueryType: not null, IsQueryChecked: true }) context.Features.Set(CheckedQuery.Create(context, route, errors));
         if (handlerTakesErrors) context.Features.Set(errors);
-        if (errors.HasErrors && !handlerTakesErrors) await ProblemResponseWriter.WriteAsync(context, errors.ToRefusal());
-        else await next(context);
+        if (!errors.HasErrors || handlerTakesErrors) await next(context);
+        else if (route.UsesPlainErrors) await PlainError.FromFieldErrors(errors).ExecuteAsync(context);
+        else await ProblemResponseWriter.WriteAsync(context, errors.ToRefusal());
     }
 
     private void CheckBody(HttpContext context, JsonElement body, Type type, FieldErrors errors)
