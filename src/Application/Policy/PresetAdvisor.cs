@@ -51,14 +51,14 @@ public sealed class PresetAdvisor(PolicyPresetService presets, IGrainFactory gra
 }
 
 /// <summary>The presets that a tenant can choose.</summary>
-/// <param name="Current">The active preset, or null if the active policy stands alone.</param>
+/// <param name="Current">The active preset, or null if the active policy does not use one.</param>
 /// <param name="CanChooseAlone">Whether the caller's choice would take effect without a second admin.</param>
 /// <param name="Presets">All presets.</param>
 public sealed record PresetOverview(string? Current, bool CanChooseAlone, ImmutableArray<PresetOption> Presets);
 
 /// <summary>A preset and the effect of choosing it.</summary>
 /// <param name="Name">The preset's name.</param>
-/// <param name="Description">What the preset means, one sentence for each subject.</param>
+/// <param name="Description">A summary of the preset's rules, with one sentence per topic.</param>
 /// <param name="Data">The tenant's policy after the switch, in YAML. Null if <c>problem</c> is set.</param>
 /// <param name="Problem">The reason why Cavra cannot switch the active policy to this preset, or null.</param>
 /// <param name="Warnings">Other effects of the switch, and the workers that do not accept the preset.</param>

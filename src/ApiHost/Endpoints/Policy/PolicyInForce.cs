@@ -34,7 +34,7 @@ internal sealed record PolicyInForce
     /// <summary>The policy text, in YAML.</summary>
     public required string Data { get; init; }
 
-    /// <summary>The preset, or null if the policy stands alone. The default policy is <c>strict</c>.</summary>
+    /// <summary>The preset, or null if the policy does not use one. The default policy is <c>strict</c>.</summary>
     public string? Preset { get; init; }
 
     /// <summary>If the policy text names a preset, the policy together with everything that the preset supplies, in YAML.</summary>

@@ -54,7 +54,7 @@ internal abstract record CommandFields : IApiRequest
     [Description("The shell command that rolls back the change, or 'auto' to restore the changed files, services, Kubernetes objects or rows")]
     public string? Rollback { get; init; }
 
-    [Description("Have each host run the rollback by itself, unless a new login confirms the change within a minute")]
+    [Description("Roll back automatically on each host, unless a new login confirms the change within a minute")]
     public bool Guard { get; init; }
 
     [Masked(SessionOrigin.MaxReasonLength), Description("The reason why the change cannot be rolled back")]

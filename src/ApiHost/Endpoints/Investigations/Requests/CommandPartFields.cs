@@ -46,7 +46,7 @@ internal sealed record ShellFields : IApiRequest, IValidatableObject
 
 internal record OpenFileFields : IApiRequest
 {
-    [Description("What the path names (default: file). systemd reloads after a unit has changed")]
+    [Description("The type of file to edit (default: file). Changing a unit reloads systemd")]
     public EditedKind Kind { get; init; } = EditedKind.File;
 
     [MaxLength(FileEditCommand.MaxPathLength), Description("The path of the file, or the user of the crontab")]

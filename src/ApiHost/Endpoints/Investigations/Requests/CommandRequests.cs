@@ -20,7 +20,7 @@ internal record ChildCommandRequest : CommandFields
     [Description("True gives the preview its own step, before the command. False omits it. By default, a change is previewed without a step")]
     public bool? Diff { get; init; }
 
-    [Description("Refuse with not_read_only unless every command is proven to only read")]
+    [Description("Fail with not_read_only unless Cavra can prove that every command is read-only")]
     public bool ReadOnly { get; init; }
 
     [Description("Pause at a failed command instead of ending the run, unless a guard or a failed test rolls it back")]
