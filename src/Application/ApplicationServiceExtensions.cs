@@ -21,6 +21,7 @@ public static class ApplicationServiceExtensions
 {
     /// <summary>Registers the application services as singletons.</summary>
     public static IServiceCollection AddApplicationServices(this IServiceCollection services) => services
+        .AddPolicyServices()
         .AddSingleton<BackoutService>()
         .AddSingleton<StoredChainVerifier>()
         .AddSingleton<CommentEditor>()
@@ -37,10 +38,6 @@ public static class ApplicationServiceExtensions
         .AddSingleton<InvestigationService>()
         .AddSingleton<NotebookHistoryReader>()
         .AddSingleton<NotebookService>()
-        .AddSingleton<PolicyTextValidator>()
-        .AddSingleton<PresetAdvisor>()
-        .AddSingleton<PolicyPresetService>()
-        .AddSingleton<PolicyTrialRunner>()
         .AddSingleton<RetentionService>()
         .AddSingleton<RunbookDraftWriter>()
         .AddSingleton<InvestigationRunFinder>()
@@ -64,5 +61,18 @@ public static class ApplicationServiceExtensions
         .AddSingleton<GrantService>()
         .AddSingleton<ApprovalWaitExplainer>()
         .AddSingleton<Databases.PreviewRowAuthorizer>()
+        .AddSingleton<AgentTokenService>()
+        .AddSingleton<DependentFinder>()
+        .AddSingleton<Previews.RunPreviewService>()
+        .AddSingleton<Previews.WorkerAcceptanceChecker>()
+        .AddSingleton<RunbookReviewer>()
+        .AddSingleton<Workers.WorkerCertificateIssuer>()
         .AddSingleton<VoteAuthorizer>();
+
+    private static IServiceCollection AddPolicyServices(this IServiceCollection services) => services
+        .AddSingleton<PolicyTextValidator>()
+        .AddSingleton<PresetAdvisor>()
+        .AddSingleton<PolicyPresetService>()
+        .AddSingleton<PolicyTrialRunner>()
+        .AddSingleton<PolicySuggestionService>();
 }

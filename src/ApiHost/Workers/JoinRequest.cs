@@ -39,8 +39,3 @@ internal sealed record JoinRequest : IApiRequest, IValidatableObject
         }
     }
 }
-
-/// <summary>A worker's new certificate.</summary>
-/// <param name="Certificate">The certificate in PEM format, or null if the request had no key.</param>
-/// <param name="Connected">Whether a worker with this key is connected.</param>
-internal sealed record WorkerCertificateAnswer(string? Certificate, bool Connected);

@@ -9,8 +9,6 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// <summary>Endpoints that a worker calls to register, send heartbeats, drain and unregister.</summary>
 internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clients, ApiSettings settings)
 {
-    public static readonly Refusal NotRegistered = Refusal.Create(ApiError.WorkerNotRegistered, "Register first: POST /api/v1/agent/register.");
-
     public void Map(IEndpointRouteBuilder group)
     {
         group.MapPost("/register", RegisterAsync)
@@ -52,7 +50,7 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
     {
         if (identity.CheckName(request.WorkerId) is { } mismatch) return mismatch;
         var reply = await GetWorker(identity).RecordHeartbeatAsync(request.ToHeartbeat(identity.Worker.Value));
-        return reply.State is null ? NotRegistered : reply;
+        return reply.State is null ? WorkerRefusals.NotRegistered : reply;
     }
 
     private Task<IResult> DrainAsync(WorkerConnectionIdentity identity) =>
@@ -63,7 +61,7 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
     private async Task<IResult> UpdateAsync(WorkerConnectionIdentity identity, Func<IAgentPort, Task<WorkerReply>> update)
     {
         var worker = GetWorker(identity);
-        if (await worker.GetWorkerViewAsync() is null) return NotRegistered.ToResult();
+        if (await worker.GetWorkerViewAsync() is null) return WorkerRefusals.NotRegistered.ToResult();
         var reply = await update(worker);
         if (reply is { Refusal: null, View: null }) return TypedResults.NoContent();
         return new ApiResult<WorkerView> { Body = reply.View, Refusal = reply.Refusal };

@@ -44,7 +44,7 @@ internal sealed class WorkerSocketEndpoints(
         var worker = client.WorkerGrain;
         if (await worker.GetWorkerViewAsync() is null)
         {
-            await ProblemResponseWriter.WriteAsync(context, WorkerRegistrationEndpoints.NotRegistered);
+            await ProblemResponseWriter.WriteAsync(context, WorkerRefusals.NotRegistered);
             return;
         }
 

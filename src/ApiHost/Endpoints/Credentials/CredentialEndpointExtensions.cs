@@ -6,8 +6,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
 internal static class CredentialEndpointExtensions
 {
-    public static IServiceCollection AddCredentialEndpoints(this IServiceCollection services) =>
-        services.AddCredentialLeases().AddLeaseCleanup().AddSingleton<DependentFinder>();
+    public static IServiceCollection AddCredentialEndpoints(this IServiceCollection services) => services.AddCredentialLeases().AddLeaseCleanup();
 
     public static void MapCredentialEndpoints(this IEndpointRouteBuilder routes)
     {

@@ -17,8 +17,6 @@ internal static class SessionEndpointExtensions
         .AddSingleton<UndoHistoryReader>()
         .AddSingleton<UndoRequestBuilder>()
         .AddSingleton<JobUndoSelector>()
-        .AddSingleton<PreviewSessionHandler>()
-        .AddSingleton<WorkerAcceptanceChecker>()
         .AddSingleton<NewSessionStreamer>()
         .AddSingleton<SessionFeedService>()
         .AddHostedService(s => s.GetRequiredService<SessionFeedService>());

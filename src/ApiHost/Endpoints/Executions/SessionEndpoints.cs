@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.Requests;
+using Cavra.Actors.Application.Previews;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -9,7 +10,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>Starts and previews runs, and maps the other routes of <c>/api/v1/executions</c>.</summary>
-internal sealed class SessionEndpoints(CreateSessionHandler starts, PreviewSessionHandler previews)
+internal sealed class SessionEndpoints(CreateSessionHandler starts, RunPreviewService previews)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -47,6 +48,9 @@ internal sealed class SessionEndpoints(CreateSessionHandler starts, PreviewSessi
         return starts.StartOrReplayAsync(context, start, caller.Idempotency);
     }
 
-    private Task<ApiResult<PreviewSheet>> PreviewAsync(PreviewRequest request, ApiCaller caller, HttpContext context) =>
-        previews.BuildPreviewAsync(context, request.ToPlanRequest(caller.Actor) with { Draft = request.Draft }, requireReadOnly: false);
+    private async Task<ApiResult<PreviewSheet>> PreviewAsync(PreviewRequest request, ApiCaller caller, CancellationToken token)
+    {
+        var plan = request.ToPlanRequest(caller.Actor) with { Draft = request.Draft };
+        return ApiResults.From(await previews.BuildPreviewAsync(plan, requireReadOnly: false, token));
+    }
 }

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Endpoints.Investigations.Requests;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Investigations;
+using Cavra.Actors.Application.Previews;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Application.Validation;
@@ -58,7 +59,7 @@ internal sealed partial class AdHocCommandEndpoints
     {
         var prepared = await PrepareStandaloneAsync(body, errors, caller.Actor, isPreview: true, context);
         if (prepared.Item is not { } plan) return prepared.Refusal!;
-        return await previewEndpoints.BuildPreviewAsync(context, plan.PlanRequest, requireReadOnly: false);
+        return ApiResults.From(await previews.BuildPreviewAsync(plan.PlanRequest, requireReadOnly: false, context.RequestAborted));
     }
 
     private async Task<EditResult<StandalonePlan>> PrepareStandaloneAsync(

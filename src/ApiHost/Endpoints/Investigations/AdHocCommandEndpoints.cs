@@ -6,6 +6,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Application.Investigations;
+using Cavra.Actors.Application.Previews;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Application.Validation;
@@ -25,7 +26,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 /// paused session, commands let an operator inspect the hosts before deciding how to continue. A command that names no parent opens one.
 /// </summary>
 internal sealed partial class AdHocCommandEndpoints(
-    CreateSessionHandler createEndpoints, PreviewSessionHandler previewEndpoints, InvestigationRouteResolver investigations,
+    CreateSessionHandler createEndpoints, RunPreviewService previews, InvestigationRouteResolver investigations,
     RequestSessionResolver sessions, NewSessionStreamer streamer,
     InvestigationService service, NotebookService notebooks, IInvestigationStore store, RedactionRules redaction,
     FileCopyService copies, CommandTargetLocator targets, ShellStateLoader shells, CommandFolderLoader folders)
@@ -119,7 +120,7 @@ internal sealed partial class AdHocCommandEndpoints(
         if (found.Body is not { } parent) return new() { Refusal = found.Refusal };
         var planned = await BuildPlanRequestAsync(context, ApiCaller.From(context).Actor, parent, request, isPreview: true);
         if (planned.Item is not { } planRequest) return planned.Refusal!;
-        return await previewEndpoints.BuildPreviewAsync(context, planRequest, requireReadOnly: parent.IsPausedSession);
+        return ApiResults.From(await previews.BuildPreviewAsync(planRequest, requireReadOnly: parent.IsPausedSession, context.RequestAborted));
     }
 
     /// <summary>Refuses a request with invalid fields, or with a command that is unsafe to store or run.</summary>

@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Folders;

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http.Requests;
+using Cavra.Actors.Application.Policy;
 using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
@@ -9,7 +10,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
-internal sealed record PolicySuggestionRequest : IApiRequest, IValidatableObject
+internal sealed record PolicySuggestionRequest : IApiRequest
 {
     private const int MaxNameLength = 256;
 
@@ -55,13 +56,12 @@ internal sealed record PolicySuggestionRequest : IApiRequest, IValidatableObject
     [Name(MaxNameLength), Description("The ID of the investigation's notebook block that the command is for")]
     public string? Block { get; init; }
 
-    public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
+    /// <summary>Reports a missing or conflicting environment. An invalid profile is null here, and has already been reported.</summary>
+    public void CheckEnvironment(FieldErrors errors)
     {
-        var errors = new FieldErrors();
         RunFields.CheckEnvironment(Environment, EnvironmentProfile, errors);
-        if (EnvironmentProfile is null && Environment is null && InvestigationId is null)
-            errors.Fail("environment_profile", "is required");
-        return errors;
+        var hasEnvironment = EnvironmentProfile is not null || Environment is not null || InvestigationId is not null;
+        if (!hasEnvironment && !errors.Contains("environment_profile")) errors.Fail("environment_profile", "is required");
     }
 
     /// <summary>Reports the combinations of valid fields that name no subject, or several.</summary>
@@ -75,7 +75,9 @@ internal sealed record PolicySuggestionRequest : IApiRequest, IValidatableObject
             errors.Fail("block", "requires 'investigation_id'");
     }
 
-    public PlanRequest ToPlanRequest(Actor actor) => new()
+    public PolicySuggestionSubject ToSubject(Actor actor) => new(ToPlanRequest(actor), ToCommand(), InvestigationId, Block, ReadOnly);
+
+    private PlanRequest ToPlanRequest(Actor actor) => new()
     {
         Actor = actor,
         TicketId = "POLICY-SUGGEST",
@@ -87,7 +89,6 @@ internal sealed record PolicySuggestionRequest : IApiRequest, IValidatableObject
         InputsJson = RunFields.ToInputsJson(Inputs),
     };
 
-    /// <summary>Returns the command to allow. For a runbook or a page, its text is empty, and it gives the default target of the blocks.</summary>
-    public AdHocCommand ToCommand() =>
+    private AdHocCommand ToCommand() =>
         new(Command ?? "") { Hosts = Hosts, Cluster = Cluster, Namespace = Namespace, Become = Become, Rollback = Rollback };
 }

@@ -1,21 +1,17 @@
 using Cavra.Actors.ApiHost.Endpoints.Approvals;
-using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.Requests;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Runbooks;
-using Cavra.Actors.Policy.Pages;
-using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 /// <summary>The endpoints that save and validate a runbook. Their body is the runbook's source.</summary>
-internal sealed class RunbookAuthoringEndpoints(IGrainFactory grains, IInputFileStore files, FolderIndexLoader scripts)
+internal sealed class RunbookAuthoringEndpoints(IGrainFactory grains, IInputFileStore files, RunbookReviewer reviewer)
 {
     private const string Yaml = "application/yaml";
     private const string Json = "application/json";
@@ -60,54 +56,22 @@ internal sealed class RunbookAuthoringEndpoints(IGrainFactory grains, IInputFile
         };
         var secrets = await _secretScanner.FindAsync(caller.Tenant, text, command.Folders, context.RequestAborted);
         if (!secrets.IsEmpty) return await WriteProblemsAsync(context, secrets);
-        var reply = await GetCatalog(caller).SaveRunbookAsync(command);
+        var reply = await grains.GetGrain<IRunbookCatalog>(caller.Tenant.Value).SaveRunbookAsync(command);
         if (!reply.Problems.IsEmpty) return await WriteProblemsAsync(context, reply.Problems);
         if (reply.Refusal is { } refusal) return refusal;
 
-        var saved = await DescribeSavedAsync(reply, text, caller, context);
+        var saved = await reviewer.DescribeSavedAsync(caller.Tenant, reply, text, GetMediaType(context), context.RequestAborted);
         context.Response.Headers.ETag = $"\"{saved.Digest}\"";
         if (!reply.Created) return saved;
         context.Response.Headers.Location = $"/api/v1/runbooks/{saved.RunbookId}";
         return ApiResults.Created(saved);
     }
 
-    private async Task<SavedRunbook> DescribeSavedAsync(PutRunbookReply reply, string text, ApiCaller caller, HttpContext context)
-    {
-        var document = reply.Document!;
-        var warnings = FindRemarks(text, GetMediaType(context)).Select(RunbookProblemFormatter.Format).ToList();
-        warnings.AddRange(await PlaybookWarningFinder.FindAsync(context, files, document));
-        warnings.AddRange(await scripts.ListWarningsAsync(caller.Tenant, document, context.RequestAborted));
-        if (reply.ShellWarning is { } shellWarning) warnings.Add(shellWarning);
-        if (document.FollowsAuthor && !reply.Unchanged && RunbookLoader.LoadStored(document.CanonicalJson).Runbook is { } runbook)
-            warnings.AddRange(AuthorDecisions.Describe(runbook));
-        var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalog(caller));
-        var usedBy = reply.UsedBy.IsDefault ? [] : reply.UsedBy;
-        return new(document.RunbookId, document.Version, document.Digest, reply.Unchanged, uses, usedBy, [.. warnings]);
-    }
-
     private async Task<ApiResult<RunbookValidation>> ValidateAsync(Query<RunbookValidationQuery> query, ApiCaller caller, HttpContext context)
     {
         if (await RequestBodyReader.ReadTextAsync(context, IsRunbookMediaType) is not { } text) return ApiResult<RunbookValidation>.ProblemWritten;
-        var mediaType = GetMediaType(context);
-        var analysis = await GetCatalog(caller).AnalyzeRunbookAsync(text, mediaType);
-        var (problems, requirements) = analysis;
-        problems = problems.AddRange(RunbookSecretScanner.FindInText(text));
-        var format = RunbookLoader.GetFormatForContentType(mediaType);
-        if (string.IsNullOrEmpty(query.Value.Id) && RunbookLoader.FindMissingId(text, format) is { } missingId)
-            problems = problems.Insert(0, missingId);
-        var warnings = problems.IsEmpty ? await WorkerCapabilityChecker.GetMissingCapabilityWarningsAsync(grains, caller.Tenant, requirements) : [];
-        var remarks = FindRemarks(text, mediaType);
-        var lines = analysis.Lines.IsDefault ? [] : analysis.Lines;
-        return new RunbookValidation(problems.IsEmpty, problems, [.. warnings, .. remarks.Select(RunbookProblemFormatter.Format)], remarks, lines);
+        return await reviewer.ValidateAsync(caller.Tenant, text, GetMediaType(context), hasId: !string.IsNullOrEmpty(query.Value.Id));
     }
-
-    /// <summary>Returns warnings about bash syntax and assumptions about Markdown. They do not make the runbook invalid.</summary>
-    private static ImmutableArray<RunbookProblem> FindRemarks(string text, string mediaType) =>
-    [
-        .. RunbookLoader.FindBashSyntax(text, RunbookLoader.GetFormatForContentType(mediaType)),
-        .. RunbookLoader.FindHiddenFailures(text, RunbookLoader.GetFormatForContentType(mediaType)),
-        .. MarkdownPlanReviewer.FindWarnings(text),
-    ];
 
     private static async Task<ApiResult<SavedRunbook>> WriteProblemsAsync(HttpContext context, ImmutableArray<RunbookProblem> problems)
     {
@@ -130,6 +94,4 @@ internal sealed class RunbookAuthoringEndpoints(IGrainFactory grains, IInputFile
         if (RequestBodyReader.IsJsonMediaType(mediaType)) return Json;
         return mediaType.Equals(Markdown, StringComparison.OrdinalIgnoreCase) ? Markdown : Yaml;
     }
-
-    private IRunbookCatalog GetCatalog(ApiCaller caller) => grains.GetGrain<IRunbookCatalog>(caller.Tenant.Value);
 }

@@ -57,7 +57,7 @@ internal sealed class RunbookEndpoints(
         if (await catalog.GetRunbookAsync(RunbookIds.Normalize(id), query.Value.Version) is not { } document) return NotFound;
         var retirement = await catalog.GetRetirementAsync(document.RunbookId);
         var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, catalog);
-        var warnings = await PlaybookWarningFinder.FindAsync(context, files, document);
+        var warnings = await PlaybookWarningFinder.FindAsync(files, caller.Tenant, document, context.RequestAborted);
         var scriptWarnings = await scripts.ListWarningsAsync(caller.Tenant, document, context.RequestAborted);
         context.Response.Headers.ETag = $"\"{document.Digest}\"";
         return new RunbookVersion

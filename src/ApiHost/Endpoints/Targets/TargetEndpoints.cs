@@ -1,5 +1,4 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions;
-using Cavra.Actors.ApiHost.Endpoints.Removals;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.Requests;

@@ -12,11 +12,8 @@ internal sealed class AgentTokenValidator(
     IAgentTokenStore store, AccountTokenValidator accounts, RequestRateLimiterCache budgets, WallClock clock,
     BuiltInTokenVerifier? builtInTokens = null)
 {
-    private const string Prefix = "agent.";
+    private const string Prefix = AgentTokenService.SecretPrefix;
     private static readonly TokenValidationError Ended = new("form", "is an AI agent's token that is unknown or has ended");
-
-    /// <summary>Returns a token that ends like a service account's, so that secret scanners find it.</summary>
-    public static string GenerateToken() => Prefix + AccountTokenFormat.GenerateToken();
 
     public static bool IsAgentToken(string token) => token.StartsWith(Prefix, StringComparison.Ordinal);
 

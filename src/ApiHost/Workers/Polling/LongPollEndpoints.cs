@@ -138,7 +138,7 @@ internal sealed class LongPollEndpoints : IHostedService
         var client = _clients.CreateForWorker(identity);
         if (await client.WorkerGrain.GetWorkerViewAsync() is null)
         {
-            await ProblemResponseWriter.WriteAsync(context, WorkerRegistrationEndpoints.NotRegistered);
+            await ProblemResponseWriter.WriteAsync(context, WorkerRefusals.NotRegistered);
             return null;
         }
 

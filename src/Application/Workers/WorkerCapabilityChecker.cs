@@ -1,16 +1,15 @@
-using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Workers;
+namespace Cavra.Actors.Application.Workers;
 
 /// <summary>
 /// Finds required capabilities that none of the tenant's workers provide, so that users are warned before a session starts or an approval
 /// is requested.
 /// </summary>
-internal static class WorkerCapabilityChecker
+public static class WorkerCapabilityChecker
 {
     /// <summary>
     /// Returns human-readable warnings about missing capabilities. The result is empty if one worker has all required capabilities or if no

@@ -9,10 +9,10 @@ using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Executions;
+namespace Cavra.Actors.Application.Previews;
 
 /// <summary>A step in a run preview, with the details that approvers would see and the policy decision.</summary>
-internal sealed record PreviewStep : ApprovalStep
+public sealed record PreviewStep : ApprovalStep
 {
     [SetsRequiredMembers]
     internal PreviewStep(
@@ -89,7 +89,7 @@ internal sealed record PreviewStep : ApprovalStep
 }
 
 /// <summary>The approval that a step requires, and who can give it.</summary>
-internal sealed record PreviewGate(string Quorum, bool Automatic, ImmutableArray<string> Eligible, ImmutableArray<RuleHit> Rules)
+public sealed record PreviewGate(string Quorum, bool Automatic, ImmutableArray<string> Eligible, ImmutableArray<RuleHit> Rules)
 {
     /// <summary>Returns the approval gate that covers the step, or null if there is none.</summary>
     public static PreviewGate? ForStep(PlannedStep step, SessionPlan plan, PlanReply reply)
@@ -101,7 +101,7 @@ internal sealed record PreviewGate(string Quorum, bool Automatic, ImmutableArray
 }
 
 /// <summary>The command that rolls back a step.</summary>
-internal sealed record PreviewRollback(
+public sealed record PreviewRollback(
     StepCommand Command,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Become,
     ImmutableArray<string> Conditions,

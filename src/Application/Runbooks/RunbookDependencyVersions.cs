@@ -1,10 +1,10 @@
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
+namespace Cavra.Actors.Application.Runbooks;
 
 /// <summary>Finds the runbooks whose steps a saved runbook version includes, and the latest version of each.</summary>
-internal static class RunbookDependencyVersions
+public static class RunbookDependencyVersions
 {
     /// <summary>Reads the included runbooks from the document's canonical JSON and looks up their latest versions in the catalog.</summary>
     public static async Task<ImmutableArray<RunbookUseView>> LoadFromCatalogAsync(RunbookDocument document, IRunbookCatalog catalog)

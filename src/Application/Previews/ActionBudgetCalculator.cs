@@ -2,13 +2,13 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Executions;
+namespace Cavra.Actors.Application.Previews;
 
 /// <summary>
 /// Calculates the current usage of a plan's action budgets for the preview. A step whose budget is exhausted requires human approval when
 /// the session reaches it.
 /// </summary>
-internal sealed class ActionBudgetCalculator(ImmutableArray<TargetAction> actions, DateTimeOffset now)
+public sealed class ActionBudgetCalculator(ImmutableArray<TargetAction> actions, DateTimeOffset now)
 {
     /// <summary>Loads the past actions that fall within the time windows of the plan's budgets.</summary>
     public static async Task<ActionBudgetCalculator> LoadForPlanAsync(
@@ -41,7 +41,7 @@ internal sealed class ActionBudgetCalculator(ImmutableArray<TargetAction> action
 }
 
 /// <summary>The limit on how often a step can act on a target, and whether any of its targets has reached the limit.</summary>
-internal sealed record PreviewBudget(int PerSeconds, int Max, bool Exhausted, ImmutableArray<UsedBudget> Used);
+public sealed record PreviewBudget(int PerSeconds, int Max, bool Exhausted, ImmutableArray<UsedBudget> Used);
 
 /// <summary>The number of actions on a target within the budget's current time window.</summary>
-internal sealed record UsedBudget(string Target, int Count);
+public sealed record UsedBudget(string Target, int Count);

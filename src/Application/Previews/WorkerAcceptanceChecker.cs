@@ -5,10 +5,10 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Executions;
+namespace Cavra.Actors.Application.Previews;
 
 /// <summary>Adds to a preview whether a connected worker would accept the plan.</summary>
-internal sealed class WorkerAcceptanceChecker(IGrainFactory grains, PolicyDataProvider policy)
+public sealed class WorkerAcceptanceChecker(IGrainFactory grains, PolicyDataProvider policy)
 {
     public async Task<PreviewSheet> ApplyAsync(PreviewSheet sheet, SessionPlan plan, TenantId tenant)
     {

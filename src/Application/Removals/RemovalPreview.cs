@@ -1,10 +1,8 @@
-using Cavra.Actors.Application.Removals;
-
-namespace Cavra.Actors.ApiHost.Endpoints.Removals;
+namespace Cavra.Actors.Application.Removals;
 
 /// <summary>The dependents of an item that is about to be removed.</summary>
 /// <param name="HiddenCount">The number of other dependents, which the caller may not view.</param>
-internal sealed record RemovalPreview(ImmutableArray<RemovalDependent> Dependents, int HiddenCount)
+public sealed record RemovalPreview(ImmutableArray<RemovalDependent> Dependents, int HiddenCount)
 {
     public static RemovalPreview FromDependents(IReadOnlyList<Dependent> found) => new(
         [.. found.Where(item => item.IsVisible).Select(item => new RemovalDependent(item.Kind, item.Name, item.IsWithdrawn))],
@@ -17,4 +15,4 @@ internal sealed record RemovalPreview(ImmutableArray<RemovalDependent> Dependent
 /// </param>
 /// <param name="Name">Its name or ID.</param>
 /// <param name="IsWithdrawn">Whether it is a waiting run that the removal cancels.</param>
-internal sealed record RemovalDependent(string Kind, string Name, bool IsWithdrawn);
+public sealed record RemovalDependent(string Kind, string Name, bool IsWithdrawn);

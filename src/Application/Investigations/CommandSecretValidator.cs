@@ -3,10 +3,10 @@ using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
+namespace Cavra.Actors.Application.Investigations;
 
 /// <summary>Rejects ad hoc commands that contain a secret. The error gives the position of the secret, never its value.</summary>
-internal static class CommandSecretValidator
+public static class CommandSecretValidator
 {
     private const string RemediationHint = "Commands are stored and shown to other users. Store the secret as a credential "
         + "and use it in a runbook, or read it from a file on the host. "

@@ -6,10 +6,10 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
+namespace Cavra.Actors.Application.Investigations;
 
 /// <summary>Rejects ad hoc commands that spell out a secret for Helm, or the value of a Kubernetes Secret. The error names only its key.</summary>
-internal static class KubeSecretValidator
+public static class KubeSecretValidator
 {
     private const int MaxKeyLength = 100;
 

@@ -1,5 +1,4 @@
-using Cavra.Actors.ApiHost.Endpoints.Accounts;
-using Cavra.Actors.Application.Removals;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
@@ -8,12 +7,12 @@ using Cavra.Actors.Schedules;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Targets;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Removals;
+namespace Cavra.Actors.Application.Removals;
 
 /// <summary>Finds what depends on a target or credential, as far as the caller may view it.</summary>
-internal sealed class DependentFinder(
+public sealed class DependentFinder(
     DependentRunService dependentRuns, InventoryDirectory inventory, ISourceDirectory sources, IScheduleReader schedules, IHookDirectory hooks,
-    IGrainFactory grains, EnvironmentAuthorizer scope, AccessMapProvider access, RunAuthorizer runAccess, TriggerAuthorizer triggerAccess)
+    IGrainFactory grains, ServiceAccountAuthorizer accountLimits, AccessMapProvider access, RunAuthorizer runAccess, TriggerAuthorizer triggerAccess)
 {
     public async Task<RemovalPreview> PreviewAsync(Actor actor, RemovedItem item, CancellationToken cancellationToken)
     {
@@ -37,7 +36,8 @@ internal sealed class DependentFinder(
         var targets = inventory.GetSnapshot(actor.Tenant).ListAll()
             .Where(item.IsUsedBy)
             .OrderBy(target => target.Name, StringComparer.Ordinal)
-            .Select(target => new Dependent(target.Kind, target.Name, scope.CanRead(actor, target.Environment) && map.CanRead(actor, target)));
+            .Select(target => new Dependent(
+                target.Kind, target.Name, accountLimits.CanViewEnvironment(actor, target.Environment) && map.CanRead(actor, target)));
         var repositories = sources.GetItems(actor.Tenant).Values
             .Where(source => item.IsCredential && (source.Credential == item.Name || source.KeyCredential == item.Name))
             .Select(source => new Dependent("repository", source.Name, IsVisible: true));

@@ -6,10 +6,10 @@ using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Executions;
+namespace Cavra.Actors.Application.Previews;
 
 /// <summary>A preview of a run: its steps, any problems that prevent it from starting, and its rollback plan.</summary>
-internal sealed record PreviewSheet(
+public sealed record PreviewSheet(
     string RunbookId, int RunbookVersion, string RunbookDigest, string Title, EnvironmentProfile EnvironmentProfile, TargetEnvironment Environment,
     ValidationMode ValidationMode, int? PointOfNoReturn)
 {
@@ -63,7 +63,7 @@ internal sealed record PreviewSheet(
 }
 
 /// <summary>A problem that prevents a run from starting.</summary>
-internal sealed record PlanProblem(string Code, string Detail, ImmutableArray<RuleHit> Rules)
+public sealed record PlanProblem(string Code, string Detail, ImmutableArray<RuleHit> Rules)
 {
     /// <summary>What went wrong, if the code does not say enough.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RefusalCause? Cause { get; init; }
@@ -72,4 +72,4 @@ internal sealed record PlanProblem(string Code, string Detail, ImmutableArray<Ru
 }
 
 /// <summary>The rollback command for a step.</summary>
-internal sealed record PlannedRollback(int StepNumber, StepCommand Command);
+public sealed record PlannedRollback(int StepNumber, StepCommand Command);
