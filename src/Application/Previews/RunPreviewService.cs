@@ -4,7 +4,6 @@ using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Application.Sessions;
-using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Policy.Plans.Admission;

@@ -1,4 +1,3 @@
-using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Policy.Plans;

@@ -149,7 +149,12 @@ internal sealed class SqlTokenizer
         var (depth, end) = (1, _position + 2);
         while (depth > 0 && end < _text.Length)
         {
-            var change = _text.AsSpan(end).StartsWith("*/") ? -1 : Has(SqlTokenRules.NestedComments) && _text.AsSpan(end).StartsWith("/*") ? 1 : 0;
+            var change = _text.AsSpan(end) switch
+            {
+                ['*', '/', ..] => -1,
+                ['/', '*', ..] when Has(SqlTokenRules.NestedComments) => 1,
+                _ => 0,
+            };
             depth += change;
             end += change == 0 ? 1 : 2;
         }

@@ -34,9 +34,12 @@ internal sealed class RollbackTracker(SessionTurn turn)
         if (session.Cleanup is not null)
             return turn.Cleanups.ContinueAfterStop(workerLost);
 
-        var rollbackSteps = onlyStep is { } number
-            ? RollbackStepSelector.CanRollBack(session, number) ? [number] : []
-            : RollbackStepSelector.SelectAllSteps(session);
+        var rollbackSteps = onlyStep switch
+        {
+            null => RollbackStepSelector.SelectAllSteps(session),
+            { } number when RollbackStepSelector.CanRollBack(session, number) => [number],
+            _ => [],
+        };
         var then = workerLost || onlyStep is not null ? AfterRollback.Pause : AfterRollback.Fail;
         var cause = workerLost ? SessionReason.WorkerLost : SessionReason.RolledBack;
         var passesBarrier = onlyStep is not null || IsPausedAtBarrier(session);

@@ -3,7 +3,7 @@ using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Application.Workers;
+namespace Cavra.Actors.Application.Runbooks;
 
 /// <summary>
 /// Finds required capabilities that none of the tenant's workers provide, so that users are warned before a session starts or an approval
