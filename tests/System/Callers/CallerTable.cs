@@ -22,6 +22,9 @@ internal sealed class CallerTable(RunningInstallation installation, RetryingSess
     internal IEnumerable<string> Callers =>
         "terminal script json shell console mcp runbook".Split().Where(caller => caller != "shell" || targetField != "database");
 
+    /// <summary>For a test whose kind of target gets every caller elsewhere. The nightly run still uses all of them.</summary>
+    internal IEnumerable<string> MainCallers => Callers.Where(caller => NightlyRun.IsActive || caller is "terminal" or "mcp" or "runbook");
+
     /// <summary>Submits the change, and approves its only request.</summary>
     /// <param name="whileWaiting">Runs before the approval.</param>
     internal async Task<Outcome> RunAsync(string caller, string command, Func<Task>? whileWaiting = null)

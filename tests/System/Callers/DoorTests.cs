@@ -29,7 +29,10 @@ public sealed class DoorTests(DoorFixture site) : IClassFixture<DoorFixture>
 
     private static readonly string[][] Cells = [.. Table.Split('\n').Select(line => line.Split('|', StringSplitOptions.TrimEntries))];
 
-    public static TheoryData<string> Rows => [.. Cells.Skip(1).Select(row => row[0])];
+    // Variants of the rows `shell` and `pipeline of a change`.
+    private static readonly string[] NightlyRows = ["bash syntax", "pipeline of a read"];
+
+    public static TheoryData<string> Rows => [.. Cells.Skip(1).Select(row => row[0]).Where(row => NightlyRun.IsActive || !NightlyRows.Contains(row))];
 
     [Theory]
     [MemberData(nameof(Rows))]

@@ -28,6 +28,7 @@ public sealed class GeneratedClientTests(DefaultInstallationFixture fixture)
     [Fact]
     public async Task DocumentedExample_CompiledAgainstNuGetPackage_StartsAndFollowsRun()
     {
+        Assert.SkipUnless(NightlyRun.IsActive, "builds a package and a program; set CAVRA_NIGHTLY=1");
         var page = await File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, "docs/reference/http-api.md"));
         var folder = Directory.CreateTempSubdirectory("cavra-client-").FullName;
         try

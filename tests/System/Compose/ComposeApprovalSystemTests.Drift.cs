@@ -8,6 +8,9 @@ public sealed partial class ComposeApprovalSystemTests
     private const string ListStarts = "docker ps -q | xargs docker inspect -f '{{.Id}} {{.State.StartedAt}}'";
 
     [Theory]
+    [CoveredBy(
+        "ComposeApprovalSystemTests.GitDeployment_IsUndoneWithItsContainers",
+        "ComposeRollbackSystemTests.Change_NeedsOneRequest_AndIsUndone")]
     [InlineData($"git checkout -q next\n{Down}\n{Up}")]
     [NightlyData($"mv new.yaml compose.yaml && {Up}")]
     [NightlyData($"{Down}\ntar xf next.tar\ndocker compose pull\n{Up}")]

@@ -19,10 +19,14 @@ public sealed partial class ComposeApprovalSystemTests
               debug: {<<: *base, profiles: [tools]}
             """);
 
-        await CompareAsync(
+        string[] queues =
+        [
             $"{Up} web", Up, $"{Up} debug", $"{Upgrade}\n{Up}", "docker compose restart db", "docker compose stop api web", "docker compose start web",
             $"{Up} --force-recreate api", $"sed -i /backup/d compose.yaml\n{Up} --remove-orphans --scale web=1", "docker compose down api",
-            "docker compose down");
+            "docker compose down",
+        ];
+
+        await CompareAsync(NightlyRun.IsActive ? queues : queues[..6]);
     }
 
     [Fact]

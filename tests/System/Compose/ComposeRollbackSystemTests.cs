@@ -40,7 +40,7 @@ public sealed partial class ComposeRollbackSystemTests(ComposeFixture site) : Co
     [Theory]
     [NightlyData("sed -i s/TAG=1/TAG=2/ .env\nsudo docker compose up -d", "1 2")]
     [NightlyData($"TAG=2 {Up}", "1 2")]
-    [InlineData("docker stop shop-db-1", "1 -")]
+    [NightlyData("docker stop shop-db-1", "1 -")]
     [InlineData($"docker compose down\n{Upgrade}\nsudo {Up}", "2 1")]
     [NightlyData($"docker compose down\nsudo {Up}", "1 1")]
     [NightlyData($"docker compose stop\nsudo {Up}", "1 1")]
@@ -163,6 +163,9 @@ public sealed partial class ComposeRollbackSystemTests(ComposeFixture site) : Co
     }
 
     [Fact]
+    [CoveredBy(
+        "HostRollbackSystemTests.WorkerKilledDuringStep_PausesUntilTheOperatorRestoresAnyway",
+        "ComposeRollbackSystemTests.ReleaseCrashes_QueueIsRolledBack")]
     public async Task WorkerIsKilledDuringTheDeployment_RollbackServesTheEarlierVersion()
     {
         await StartShopAsync("docker pull -q 127.0.0.1:5000/shop:2");

@@ -39,7 +39,7 @@ public sealed class MySqlRowSystemTests(DatabaseInstallationFixture fixture, ITe
     [Fact]
     public async Task Update_EveryCaller_ShowsTheRows_AndIsUndone()
     {
-        foreach (var caller in Table.Callers)
+        foreach (var caller in Table.MainCallers)
         {
             var (review, _, run) = await Table.RunAsync(caller, Requeue);
 
@@ -106,7 +106,7 @@ public sealed class MySqlRowSystemTests(DatabaseInstallationFixture fixture, ITe
 
     [Theory]
     [InlineData("SET foreign_key_checks = 0; UPDATE counters SET n = n + 1", "statement 1 ... foreign_key_checks")]
-    [InlineData("SET @step = 1; UPDATE counters SET n = n + @step", "InnoDB ... statement 2")]
+    [NightlyData("SET @step = 1; UPDATE counters SET n = n + @step", "InnoDB ... statement 2")]
     [InlineData("UPDATE counters SET n = n + 1", "InnoDB")]
     [InlineData("UPDATE counters SET n = n + 1 + SLEEP(0)", "known functions")]
     public async Task Change_WithoutAnUndo_SaysWhy_AndRunsOnceAfterItsApproval(string sql, string reason)
@@ -120,7 +120,7 @@ public sealed class MySqlRowSystemTests(DatabaseInstallationFixture fixture, ITe
 
     [Theory]
     [InlineData("terminal")]
-    [InlineData("runbook")]
+    [NightlyData("runbook")]
     public async Task Delete_CascadeThatTheUserCannotSee_ChangesTheLabel_AndTheSavedRowsAreRestored(string caller)
     {
         await AddInvoicesAsync();

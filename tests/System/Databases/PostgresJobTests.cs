@@ -173,12 +173,14 @@ public sealed class PostgresJobTests(DatabaseInstallationFixture fixture) : IAsy
     public async Task Script_AtTheLimits_IsPreviewedAndUndone()
     {
         var comment = new string('\'', 1000);
-        var script = string.Concat(Enumerable.Range(1, 1000).Select(id => $"UPDATE jobs SET n = {id} WHERE id = {id}; -- {comment}\n"));
+        var statements = Enumerable.Range(1, 1000).Select(id => $"UPDATE jobs SET n = {id} WHERE id = {id}; -- {comment}\n").ToList();
+        var script = string.Concat(statements);
+        var (count, sum) = NightlyRun.IsActive ? (1000, "500500") : (100, "5050");
 
-        var run = await _db.SubmitAsync(script);
+        var run = await _db.SubmitAsync(string.Concat(statements.Take(count)));
         await _db.ApproveAsync(run);
 
-        (await _db.AdministerAsync("SELECT sum(n) FROM jobs")).ShouldBe("500500");
+        (await _db.AdministerAsync("SELECT sum(n) FROM jobs")).ShouldBe(sum);
         await _db.ApproveAsync(await _db.PostAsync($"/api/v1/executions/{run.Id}/undo", []), step: 2);
         (await _db.AdministerAsync("SELECT sum(n) FROM jobs")).ShouldBe("0");
         foreach (var refused in new[] { script + "SELECT 1", script + "--" + new string('x', 20_000) })

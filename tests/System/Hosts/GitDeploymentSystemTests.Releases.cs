@@ -7,7 +7,7 @@ public sealed partial class GitDeploymentSystemTests
 {
     [Theory]
     [InlineData("git -C DIR/app pull", "sudo systemctl restart shop")]
-    [InlineData("sudo systemctl stop shop", "git -C DIR/app pull", "touch DIR/marker", "sudo systemctl start shop")]
+    [NightlyData("sudo systemctl stop shop", "git -C DIR/app pull", "touch DIR/marker", "sudo systemctl start shop")]
     [NightlyData("touch DIR/marker", "git -C DIR/app pull && sudo systemctl restart shop")]
     public async Task GitPull_ReleaseDoesNotStart_StaysAndIsUndoneAtOnce(params string[] lines)
     {

@@ -17,7 +17,7 @@ public sealed partial class GitDeploymentSystemTests(NginxHostFixture site) : Ho
         var table = new CallerTable(Site.Installation, Site.Client, "hosts", "signed");
         var version = 1;
         long last = 0;
-        foreach (var caller in table.Callers)
+        foreach (var caller in table.MainCallers)
         {
             await ReleaseAsync(++version, "git -C app fetch -q");
 
@@ -73,6 +73,9 @@ public sealed partial class GitDeploymentSystemTests(NginxHostFixture site) : Ho
     }
 
     [Fact]
+    [CoveredBy(
+        "GitLocalFileTests.Pull_ThatLeavesUnmergedFiles_FailsBeforeTheNextCommand",
+        "GitLocalFileTests.Rollback_OfACommandThatReplacesLocalFiles_RestoresThem")]
     public async Task GitPull_ConflictingAutostashAndIgnoredFile_FailsBeforeTheRestart_AndItsUndoRestoresBoth()
     {
         await CreateDeploymentAsync();
@@ -132,7 +135,7 @@ public sealed partial class GitDeploymentSystemTests(NginxHostFixture site) : Ho
     }
 
     [Theory]
-    [InlineData("git pull && /srv/check-settings", "check-settings")]
+    [NightlyData("git pull && /srv/check-settings", "check-settings")]
     [InlineData("git checkout version", "discards their local changes")]
     [NightlyData("curl -X POST -o answer localhost", "curl -X")]
     public async Task GitOrDownload_WithoutAnUndo_SaysWhyAndRuns(string command, string reason)

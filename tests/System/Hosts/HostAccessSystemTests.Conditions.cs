@@ -19,7 +19,7 @@ public sealed partial class HostAccessSystemTests
     ];
 
     [Theory]
-    [InlineData("password", "gate-signed")]
+    [NightlyData("password", "gate-signed")]
     [InlineData("restricted", "gate")]
     [NightlyData("password full", "gate")]
     [NightlyData("full", "gate-signed")]
@@ -66,10 +66,11 @@ public sealed partial class HostAccessSystemTests
         (await Site.RunCliAsync("host", "test", "gate")).ShouldMention("sudo: yes ... password");
     });
 
-    [Fact]
-    public Task Condition_SudoListsRulesOnlyWithAPassword_RunsTheChange() => WithConditionsAsync("listpw", async () =>
+    [Theory]
+    [NightlyData("gate")]
+    public Task Condition_SudoListsRulesOnlyWithAPassword_RunsTheChange(string host) => WithConditionsAsync("listpw", async () =>
     {
-        await Site.ApproveAsync(await SubmitCommandAsync("sudo touch /srv/job/listed", "gate"), "completed");
+        await Site.ApproveAsync(await SubmitCommandAsync("sudo touch /srv/job/listed", host), "completed");
 
         (await HoldsAsync("test -e /srv/job/listed")).ShouldBeTrue();
     });

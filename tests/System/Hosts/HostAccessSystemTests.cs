@@ -26,11 +26,11 @@ public sealed partial class HostAccessSystemTests(NginxHostFixture site, Lockout
         ["other sudoers"] = ("echo 'robin ALL=(' >/etc/sudoers.d/robin", null),
     };
 
-    public static TheoryData<string> LockoutNames => NightlyRun.IsActive ? [.. Lockouts.Keys] : ["configuration", "nft", "sudoers", "other sudoers"];
+    public static TheoryData<string> LockoutNames => NightlyRun.IsActive ? [.. Lockouts.Keys] : ["nft", "sudoers", "other sudoers"];
 
     public static TheoryData<string, bool> Interruptions => NightlyRun.IsActive
         ? [.. Lockouts.Keys.Take(10).Select(name => (name, false)), ("users", true), ("keys", true), ("route", true)]
-        : [("users", false), ("route", true)];
+        : [("users", false)];
 
     [Theory]
     [MemberData(nameof(LockoutNames))]

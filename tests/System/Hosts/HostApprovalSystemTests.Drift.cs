@@ -29,6 +29,7 @@ public sealed partial class HostApprovalSystemTests
     }
 
     [Fact]
+    [CoveredBy("HostApprovalSystemTests.Drift_ServiceWritesTheFileAsItStops_NeedsOneApproval")]
     public async Task Drift_ServiceWritesTheSourceOfACopy_NeedsOneApproval()
     {
         await StartSaverAsync();
@@ -39,6 +40,7 @@ public sealed partial class HostApprovalSystemTests
     }
 
     [Fact]
+    [CoveredBy("HostApprovalSystemTests.Drift_ServiceWritesTheFileAsItStops_NeedsOneApproval")]
     public async Task Drift_ServiceWritesTheFileOfARunbook_NeedsOneApproval()
     {
         await StartSaverAsync();
@@ -70,6 +72,10 @@ public sealed partial class HostApprovalSystemTests
     }
 
     [Theory]
+    [CoveredBy(
+        "HostApprovalSystemTests.Packages_RepositoryChangesDuringTheApproval_AsksAgainAndInstallsTheNewPlan",
+        "HostApprovalSystemTests.Drift_DuringTheApproval_NothingIsStopped",
+        "ComposeApprovalSystemTests.SomeoneEditsTheProjectDuringTheApproval_AsksBeforeTheStop")]
     [InlineData("signed")]
     [NightlyData("web-1")]
     public async Task Drift_ListOfARunbookChanges_AsksBeforeTheStop(string host)

@@ -79,7 +79,7 @@ public sealed partial class HostApprovalSystemTests
 
     [Theory]
     [InlineData("private.conf", null, true)]
-    [InlineData("private.conf", true, true)]
+    [NightlyData("private.conf", true, true)]
     [InlineData(".pgpass", null, false)]
     [InlineData("link.cnf", null, false)]
     public async Task Inspection_PrivateFile_ShowsAtMostTheChangedLinesToApprovers(string file, bool? diff, bool isShown)

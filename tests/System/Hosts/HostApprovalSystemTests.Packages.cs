@@ -27,6 +27,9 @@ public sealed partial class HostApprovalSystemTests
     }
 
     [Fact]
+    [CoveredBy(
+        "HostApprovalSystemTests.Drift_ScriptRewritesTheFile_IsNotCalledUnchanged",
+        "HostApprovalSystemTests.Packages_RepositoryChangesDuringTheApproval_AsksAgainAndInstallsTheNewPlan")]
     public async Task Packages_EarlierLineChangesThePlan_NeedsOneApproval()
     {
         await BuildRepositoryAsync();

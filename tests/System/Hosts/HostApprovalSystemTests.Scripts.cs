@@ -15,7 +15,7 @@ public sealed partial class HostApprovalSystemTests
     [Theory]
     [InlineData("sudo /srv/named/fix.sh", "web-1", true, true)]
     [InlineData("cd /srv/named && sudo sh private.sh", "signed", true, false)]
-    [InlineData("flock -n /srv/named/lock bash -o errexit </srv/named/fix.sh", "web-1", true, true)]
+    [NightlyData("flock -n /srv/named/lock bash -o errexit </srv/named/fix.sh", "web-1", true, true)]
     [NightlyData("sudo cat /srv/named/private.sh | sh", "signed", true, false)]
     [NightlyData("source /srv/named/settings && sudo mkdir /srv/named/$MODE", "web-1", true, false)]
     [InlineData("source /srv/named/.env && sudo mkdir /srv/named/$MODE", "web-1", false, false)]
@@ -80,7 +80,7 @@ public sealed partial class HostApprovalSystemTests
 
     [Theory]
     [InlineData("cp -r . /srv/named/site && cp *.conf /srv/named/", "site/back\\slash")]
-    [InlineData("rm back*; mv app.conf /srv/named/", "app.conf")]
+    [NightlyData("rm back*; mv app.conf /srv/named/", "app.conf")]
     [NightlyData("cp app.conf /srv/named/app.conf", "app.conf")]
     [NightlyData("sudo cp -a . /srv/named/", "back\\slash")]
     [NightlyData("install -m 600 *.conf /srv/named/", "app.conf")]

@@ -33,7 +33,7 @@ public sealed partial class HostApprovalSystemTests(NginxHostFixture site) : Hos
     [Theory]
     [InlineData("web-1", "sudo sed -i s/old/new/ /etc/typed && printf done", "-n", "+new", 0, "done", "new")]
     [NightlyData("signed", "sudo sed -i s/old/new/ /etc/typed", "--rollback=true", "+new", 0, "", "new")]
-    [InlineData("web-1", "sudo mv /etc/typed /etc/huge && sudo cp /etc/huge /etc/typed", "--no-rollback=too large", "/etc/huge", 0, "", "old")]
+    [NightlyData("web-1", "sudo mv /etc/typed /etc/huge && sudo cp /etc/huge /etc/typed", "--no-rollback=too large", "/etc/huge", 0, "", "old")]
     [InlineData("web-1", "sudo sed -i s/old/new/ /etc/absent", "-n", "no diff", 2, "", "old")]
     [NightlyData("signed", "sudo sed -i s/old/new/ /etc/absent", "--rollback=sudo rm /etc/typed", "no diff", 2, "", "old")]
     public async Task Do_ChangeAsTyped_ShowsItsDiffAndKeepsOutputAndExitCode(

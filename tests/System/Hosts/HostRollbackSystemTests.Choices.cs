@@ -23,7 +23,7 @@ public sealed partial class HostRollbackSystemTests
     }
 
     [Theory]
-    [InlineData("root")]
+    [NightlyData("root")]
     [InlineData("nobody")]
     public async Task Undo_OlderRunOfTheSameFile_KeepsTheLaterChange_WhichCanStillBeUndone(string owner)
     {

@@ -41,6 +41,10 @@ public sealed partial class HostRollbackSystemTests
     }
 
     [Fact]
+    [CoveredBy(
+        "HostRollbackSystemTests.Undo_RollingUpdateByTwoUsers_DrainsEachHostAndRestartsItOnceWithItsOldFile",
+        "HostRollbackSystemTests.UndoAll_CopyBeforeAnIrreversibleChange_KeepsItUnlessItIsSelected",
+        "HostRollbackSystemTests.UndoChoice_ChangeIsLeftOut_StaysAndProtectsWhatCameBeforeIt")]
     public async Task UndoAll_SelectedRunsOnSeveralHosts_RestartsEachOnceAndLeavesOtherWork()
     {
         const string Hosts = "job-1 job-2";

@@ -25,6 +25,9 @@ public sealed partial class HostRollbackSystemTests
     }
 
     [Theory]
+    [CoveredBy(
+        "HostRollbackSystemTests.Undo_FileThatTheJobReloadedItself_RepeatsTheReloadAndNamesOtherCommands",
+        "HostRollbackSystemTests.Rollback_ReloadByTheLoginUserAfterAnEditAsRoot_IsRepeatedAsThatUser")]
     [InlineData("sudo nginx -t && sudo nginx -s reload")]
     [NightlyData("sudo kill -HUP $(cat /run/nginx.pid)")]
     public async Task Undo_EditAndReloadInOneLine_RestoresAndReloads(string reload)
@@ -44,6 +47,7 @@ public sealed partial class HostRollbackSystemTests
     public async Task Rollback_ReloadByTheLoginUserAfterAnEditAsRoot_IsRepeatedAsThatUser()
     {
         await Site.RunOnWebAsync("""
+            mkdir -p /srv
             printf '#!/bin/sh\necho $(id -un) $(cat /etc/monitrc) >>/tmp/monit.log\n' >/srv/monit; chmod 755 /srv/monit; echo 1 >/etc/monitrc
             mkdir -p /run/local; mount --bind /run/local /usr/local/sbin; cp /srv/monit /usr/local/sbin/
             """);
@@ -54,6 +58,9 @@ public sealed partial class HostRollbackSystemTests
     }
 
     [Fact]
+    [CoveredBy(
+        "HostRollbackSystemTests.Rollback_ReloadByTheLoginUserAfterAnEditAsRoot_IsRepeatedAsThatUser",
+        "HostRollbackSystemTests.CheckFails_FileIsRestoredBeforeNginxReloads")]
     public async Task Queue_FailsAfterItsOwnReload_ReloadsTheRestoredFile()
     {
         await ChangeAsync("web-1", [RaiseLimit, "sudo nginx -s reload", "sudo mkdir /etc/nginx"], state: "failed");

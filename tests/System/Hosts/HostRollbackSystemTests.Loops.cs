@@ -7,7 +7,7 @@ namespace Cavra.Actors.SystemTests.Hosts;
 public sealed partial class HostRollbackSystemTests
 {
     [Theory]
-    [InlineData("web-1")]
+    [NightlyData("web-1")]
     [InlineData("signed")]
     public async Task Loop_ThatFailsAtAnItem_SaysSo_AndARetryContinuesThere(string host)
     {

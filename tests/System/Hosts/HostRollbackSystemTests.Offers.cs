@@ -41,6 +41,9 @@ public sealed partial class HostRollbackSystemTests
 
     /// <summary>The oracle is the host: every record that exists before the undo must exist after it, outside Cavra's own copies.</summary>
     [Theory]
+    [CoveredBy(
+        "HostRollbackSystemTests.UndoOffer_AfterAnUnknownProgram_RestoresEdits_AndLeavesTheBackupToTheRequester",
+        "HostRollbackSystemTests.UndoAll_CopyBeforeAnIrreversibleChange_KeepsItUnlessItIsSelected")]
     [InlineData(2, 2)]
     [NightlyData(1, 4)]
     [NightlyData(2, 4)]

@@ -5,6 +5,9 @@ namespace Cavra.Actors.SystemTests.Hosts;
 public sealed partial class HostRollbackSystemTests
 {
     [Fact]
+    [CoveredBy(
+        "TreeRollbackTests.Rollback_PatternsAndTrees_RestoresEverything",
+        "ShellSystemTests.Undo_QueueWithDirectoriesAndWildcards_RestoresThem")]
     public async Task UndoAll_ReleaseOfADirectory_RestoresTheOldTree()
     {
         const string State = "find /srv/shop -printf '%p %m %u\\n' | sort; cat /srv/shop/app/*.conf";

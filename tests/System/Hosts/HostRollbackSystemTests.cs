@@ -62,6 +62,9 @@ public sealed partial class HostRollbackSystemTests(NginxHostFixture site) : Hos
     }
 
     [Theory]
+    [CoveredBy(
+        "LiveHostRollbackTests.FailedStep_WithEitherKindOfRollback_ReportsWhetherItChangedAnything",
+        "ShellSystemTests.ConfigurationTest_SeesTheQueuedEdit_AndRollsItBack")]
     [InlineData("web-1", null)]
     [NightlyData("signed", "systemctl restart nginx")]
     public async Task Command_FailedTestSkipsTheRestart_FailsAndLeavesNginxAlone(string host, string? rollback)

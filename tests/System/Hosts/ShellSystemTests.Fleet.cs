@@ -88,6 +88,9 @@ public sealed partial class ShellSystemTests
     }
 
     [Fact]
+    [CoveredBy(
+        "ShellSystemTests.Fleet_FollowedLog_ShowsAllHostsWithoutALock_UntilCtrlC",
+        "HostRollbackSystemTests.FinalRead_ReachesTheTimeLimit_ChangeStays")]
     public async Task Fleet_FollowOnTheLineOfItsChange_EndsWithCtrlC()
     {
         await using var terminal = await OpenAsync(host: Fleet);
@@ -102,6 +105,7 @@ public sealed partial class ShellSystemTests
     }
 
     [Fact]
+    [CoveredBy("HostRollbackSystemTests.FinalRead_ReachesTheTimeLimit_ChangeStays")]
     public async Task Fleet_FollowedLogAtItsTimeLimit_CompletesTheRun()
     {
         var follow = new JsonObject { ["command"] = "tail -f limited", ["hosts"] = new JsonArray(Fleet), ["timeout"] = "2s" };

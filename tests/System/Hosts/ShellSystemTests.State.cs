@@ -36,9 +36,9 @@ public sealed partial class ShellSystemTests
     [InlineData("rmdir absent", "c", "after before", 1)]
     [InlineData("rmdir absent", "s", "before", 1)]
     [InlineData("test -e absent", "u", "", 1)]
-    [InlineData("cd absent", "c", "after before", 2)]
+    [NightlyData("cd absent", "c", "after before", 2)]
     [NightlyData("cd absent || exit 1", "c", "before", 1)]
-    [InlineData("test -e absent\nif [ $? -ne 0 ]; then touch tested; fi", "s", "after before tested", 1)]
+    [NightlyData("test -e absent\nif [ $? -ne 0 ]; then touch tested; fi", "s", "after before tested", 1)]
     public async Task QueuedLine_Fails_ItsAuthorDecides(string line, string answer, string files, int requests)
     {
         await CreateJobAsync("true");

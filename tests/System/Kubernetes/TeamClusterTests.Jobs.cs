@@ -111,7 +111,7 @@ public sealed partial class TeamClusterTests
 
     [RealKubernetesTheory]
     [InlineData("kubectl apply -f new.yaml", true)]
-    [InlineData("helm install app ./chart", true)]
+    [NightlyData("helm install app ./chart", true)]
     [InlineData("kubectl create priorityclass urgent --value=5", false)]
     public async Task Lock_CoversWhatTheDryRunTouched_AlsoForTheUndo(string line, bool isInNamespace)
     {

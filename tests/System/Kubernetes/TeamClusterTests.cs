@@ -30,7 +30,7 @@ public sealed partial class TeamClusterTests(TeamClusterFixture fixture) : IClas
     [RealKubernetesTheory]
     [NightlyData("kubectl apply -f new.yaml\nkubectl scale deployment web --replicas=3", @"(?s)- +mode: slow.*\+ +mode: file")]
     [InlineData("kubectl apply -k overlay\nkubectl create job now --from=cronjob/report", @"(?s)\+ +tier: web.*no undo takes back the work of a job")]
-    [InlineData("TAG=2\nkubectl set image deployment/web web=web:$TAG\nkubectl delete configmap settings",
+    [NightlyData("TAG=2\nkubectl set image deployment/web web=web:$TAG\nkubectl delete configmap settings",
         @"(?s)\+ +image: web:2.*delete configmaps")]
     [NightlyData("""
         kubectl create secret generic db --from-literal=password="$(echo second-Pa55word)" --dry-run=client -o yaml | kubectl apply -f -

@@ -32,7 +32,7 @@ public sealed class SlackPrivateEditTests : IClassFixture<SlackHostFixture>
     [Theory]
     [InlineData(Public, "sudo sed -i s/WORD-2/WORD-9/ DIR/app.conf")]
     [InlineData(RootOnly, "sudo sed -i s/WORD-2/WORD-9/ DIR/app.conf")]
-    [InlineData(GroupOnly, "sudo sed -i s/WORD-2/WORD-9/ DIR/*.conf")]
+    [NightlyData(GroupOnly, "sudo sed -i s/WORD-2/WORD-9/ DIR/*.conf")]
     [InlineData(RootOnly, "echo WORD | sudo tee -a DIR/app.conf")]
     [NightlyData(GroupOnly, "echo WORD | sudo tee DIR/app.conf")]
     [NightlyData(RootOnly, "sudo sh -c 'echo WORD >>DIR/app.conf'")]
@@ -48,7 +48,7 @@ public sealed class SlackPrivateEditTests : IClassFixture<SlackHostFixture>
     }
 
     [Theory]
-    [InlineData(Public)]
+    [NightlyData(Public)]
     [InlineData(GroupOnly)]
     [NightlyData(PrivateFolder)]
     public async Task Edit_IsRejected_ReachesSlackOnlyIfItsFileIsPublic(string access)
@@ -71,7 +71,7 @@ public sealed class SlackPrivateEditTests : IClassFixture<SlackHostFixture>
     }
 
     [Theory]
-    [InlineData(Public)]
+    [NightlyData(Public)]
     [InlineData(GroupOnly)]
     public async Task Undo_OfACommand_ReachesSlackOnlyIfItsFileIsPublic(string access)
     {
@@ -85,7 +85,7 @@ public sealed class SlackPrivateEditTests : IClassFixture<SlackHostFixture>
     }
 
     [Theory]
-    [InlineData(Public)]
+    [NightlyData(Public)]
     [InlineData(PrivateFolder)]
     public async Task Runbook_CreatesAFile_ReachesSlackOnlyIfItIsPublic(string access)
     {

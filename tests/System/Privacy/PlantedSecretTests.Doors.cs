@@ -10,7 +10,7 @@ public sealed partial class PlantedSecretTests
 
     [Theory]
     [InlineData("team")]
-    [InlineData("strict")]
+    [NightlyData("strict")]
     public async Task PrivilegedRead_ThroughEveryDoor_ReachesOnlyItsReaders(string preset)
     {
         await _site.AcceptPolicyAsync(preset == "team" ? null : "preset: strict\n");

@@ -13,10 +13,10 @@ public sealed partial class PlaybookStepTests
 
     [SshHostsTheory]
     [InlineData($"[{{{AllHostsPlay}, tasks: [{PassingTask}, {{fail: {{msg: broken}}, run_once: true}}, {PassingTask}]}}]")]
-    [InlineData($"[{{{AllHostsPlay}, any_errors_fatal: true, tasks: [{FailOnFirstHostTask}, {PassingTask}]}}]")]
+    [NightlyData($"[{{{AllHostsPlay}, any_errors_fatal: true, tasks: [{FailOnFirstHostTask}, {PassingTask}]}}]")]
     [NightlyData($"[{{{AllHostsPlay}, max_fail_percentage: 10, tasks: [{FailOnFirstHostTask}, {PassingTask}]}}]")]
     [InlineData($"[{{{AllHostsPlay}, tasks: [{PassingTask}]}}, {{{AllHostsPlay}, serial: 1, tasks: [{FailOnFirstHostTask}]}}]")]
-    [InlineData($"[{{{AllHostsPlay}, tasks: [{PassingTask}]}}, {{hosts: web-1, gather_facts: false, tasks: [{FailOnFirstHostTask}]}}, {{{AllHostsPlay}}}]")]
+    [NightlyData($"[{{{AllHostsPlay}, tasks: [{PassingTask}]}}, {{hosts: web-1, gather_facts: false, tasks: [{FailOnFirstHostTask}]}}, {{{AllHostsPlay}}}]")]
     public async Task Playbook_AbortedByFailureOnOtherHost_FailsHostWithCause(string play)
     {
         var (_, observer) = await RunPlaybookAsync(play, ["site.yml"]);

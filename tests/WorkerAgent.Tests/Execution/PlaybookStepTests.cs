@@ -147,8 +147,8 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
 
     [SshHostsTheory]
     [InlineData("- hosts: [", "site.yml", "site.yml:2:1: (YAML parsing failed: .*)?did not find expected node content")]
-    [InlineData("- hosts: all\n  tasks: [{nosuch: {}}]", "site.yml", "site.yml:2:11: couldn't resolve module/action 'nosuch'")]
-    [InlineData("- hosts: all", "other.yml", "other.yml")]
+    [NightlyData("- hosts: all\n  tasks: [{nosuch: {}}]", "site.yml", "site.yml:2:11: couldn't resolve module/action 'nosuch'")]
+    [NightlyData("- hosts: all", "other.yml", "other.yml")]
     [InlineData("- hosts: db\n  tasks: [{ping: }]", "site.yml", "no play in site.yml matches web-1: its groups are web, site_fra")]
     [InlineData("$ANSIBLE_VAULT;1.1;AES256\n3061\n", "site.yml", "--vault-password-file /run/cavra/credentials/ID")]
     public async Task Playbook_CannotStart_ReportsNotRunWithReason(string play, string fileName, string expectedError)
