@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Sessions;
