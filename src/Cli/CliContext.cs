@@ -19,6 +19,9 @@ internal sealed record CliContext
     /// <summary>Opens standard input as raw bytes, for data such as secrets that must not be decoded into a string.</summary>
     internal Func<Stream> OpenInput { get; init; } = Console.OpenStandardInput;
 
+    /// <summary>Opens standard output for raw bytes. Null unless it is redirected.</summary>
+    internal Func<Stream>? OpenOutput { get; init; }
+
     /// <summary>Returns whether standard input is redirected from a pipe or a file.</summary>
     internal Func<bool> HasPipedInput { get; init; } = () => false;
 
@@ -83,6 +86,7 @@ internal sealed record CliContext
         Out = Console.Out,
         Error = Console.Error,
         In = Console.IsInputRedirected ? Console.In : new TerminalReader(Console.In),
+        OpenOutput = Console.IsOutputRedirected ? Console.OpenStandardOutput : null,
         HasPipedInput = Runs.AdHoc.PipedInputReader.IsStdinRedirected,
         HasInputProducer = Runs.AdHoc.InputProducerFinder.HasProducer,
         IsTerminal = !Console.IsOutputRedirected && SupportsEscapeSequences(),

@@ -16,7 +16,7 @@ public sealed class StepPreviewTests
         nameof(RunbookStep.Become), nameof(RunbookStep.Lock), nameof(RunbookStep.Services), nameof(RunbookStep.Folder), nameof(RunbookStep.Ask),
         nameof(RunbookStep.SourcePath), nameof(RunbookStep.Use), nameof(RunbookStep.Cluster), nameof(RunbookStep.Namespace),
         nameof(RunbookStep.Database), nameof(RunbookStep.Target), nameof(RunbookStep.MaxRows), nameof(RunbookStep.Login), "TypedFolder",
-        nameof(RunbookStep.Undo), nameof(RunbookStep.SourceRunbooks), "TypedOptions", "SqlSecrets", "HasRewrittenQuotes",
+        nameof(RunbookStep.Undo), nameof(RunbookStep.SourceRunbooks), "TypedOptions", "SqlSecrets", "HasRewrittenQuotes", "Input",
     ];
 
     private static readonly string[] DefaultedFields =

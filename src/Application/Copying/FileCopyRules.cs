@@ -19,7 +19,7 @@ public static class FileCopyRules
         if ((upload ?? download) is not { } copy)
             return command;
         var field = upload is null ? "download" : "upload";
-        if (download is { Path: FileCopy.OutputPath, Pod: null } && command is { Text.Length: > 0, Hosts.IsEmpty: true, Database: null })
+        if (download is { Path: FileCopy.OutputPath, Pod: null } && command is { Text.Length: > 0, Database: null })
             copy = copy with { IsOutput = true };
         else if (download is { Path: FileCopy.OutputPath, Pod: null } && command is { Database: not null, Hosts.IsEmpty: true })
             (command, copy) = AddExport(command, copy, errors);
@@ -41,7 +41,7 @@ public static class FileCopyRules
         var copies = command.GetAllCommands().Select(item => item.Copy).OfType<FileCopy>().ToList();
         if (hasBlock && copies.Count > 0)
             errors.Fail("block", "cannot be combined with 'upload' or 'download'");
-        if (!command.Then.IsEmpty && copies.Exists(copy => copy is { Upload: null, NeedsCluster: false }))
+        if (!command.Then.IsEmpty && copies.Exists(copy => copy is { Upload: null, NeedsCluster: false, IsOutput: false }))
             errors.Fail("then", "cannot be combined with 'download'");
         else if (copies.Count(copy => copy.Upload is null) > 1)
             errors.Fail("then", "can have only one 'download'");
@@ -51,10 +51,16 @@ public static class FileCopyRules
     }
 
     /// <summary>Refuses a transfer that the caller may not perform.</summary>
-    public static Refusal? CheckCaller(AdHocCommand command, Actor actor) =>
-        command.GetAllCommands().Any(item => item.Copy is { IsOutput: true }) && actor.Source != SessionSource.Person
-            ? Refusal.Create(ApiError.Forbidden, "Only a person can save the values of a Secret.")
+    public static Refusal? CheckCaller(AdHocCommand command, Actor actor)
+    {
+        if (actor.Source == SessionSource.Person || command.GetAllCommands().FirstOrDefault(item => item.Copy is { IsOutput: true }) is not { } saved)
+            return null;
+        if (saved is { Hosts.IsEmpty: true, Target: null })
+            return Refusal.Create(ApiError.Forbidden, "Only a person can save the values of a Secret.");
+        return actor.Source == SessionSource.Agent
+            ? Refusal.Create(ApiError.Forbidden, "An AI agent cannot download a command's output, because it is not masked.")
             : null;
+    }
 
     /// <summary>Replaces the last statement with its query, so that policy and the checks apply as to any read.</summary>
     private static (AdHocCommand Command, FileCopy Copy) AddExport(AdHocCommand command, FileCopy copy, FieldErrors errors)
@@ -73,6 +79,8 @@ public static class FileCopyRules
 
     private static void CheckTarget(AdHocCommand command, FileCopy copy, string field, FieldErrors errors)
     {
+        if (copy.IsOutput)
+            return;
         if (!copy.NeedsCluster)
         {
             if (command.Text.Length > 0 || command.ListNamedTargets().Any())
@@ -83,7 +91,7 @@ public static class FileCopyRules
         }
 
         var hasOthers = command is not { Hosts.IsEmpty: true, Database: null, Target: null, Rollback: null };
-        if (hasOthers || (command.Text.Length > 0 && !copy.IsOutput))
+        if (hasOthers || command.Text.Length > 0)
             errors.Fail(field, "cannot be combined with hosts, a database, a rollback or another command in a cluster");
     }
 }

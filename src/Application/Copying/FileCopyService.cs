@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Identity;
@@ -11,7 +12,7 @@ namespace Cavra.Actors.Application.Copying;
 
 /// <summary>
 /// Passes files between requesters and workers through the database, so that any server can handle any chunk. Both ends check the hash, so the
-/// server computes none.
+/// server computes one only for content that it reads itself.
 /// </summary>
 public sealed class FileCopyService(ICopyChunkStore store, IDatabaseDisk disk, SealedValueService values, IAuditLog audit, TimeProvider time)
 {
@@ -38,16 +39,28 @@ public sealed class FileCopyService(ICopyChunkStore store, IDatabaseDisk disk, S
     /// <summary>Refuses a request whose uploads are incomplete, so that nobody is asked to approve it.</summary>
     public async Task<Refusal?> CheckUploadsAsync(Actor actor, AdHocCommand command, CancellationToken cancellationToken)
     {
-        var uploading = command.GetAllCommands().Where(item => item is { Copy.Upload: not null } or { Files: not null } or { Secrets: not null });
-        foreach (var item in uploading)
+        foreach (var (upload, size) in command.GetAllCommands().SelectMany(ListUploads))
         {
-            var id = GetUploadId(actor.Tenant, actor.Subject, item.Copy?.Upload?.Id ?? item.Files?.Id ?? item.Secrets!.Id);
-            var size = item.Copy?.Upload?.Size ?? item.Files?.Size ?? item.Secrets!.Size;
+            var id = GetUploadId(actor.Tenant, actor.Subject, upload);
             if (await store.GetSizeAsync(id, FileCopy.CountChunks(size), cancellationToken) != size)
                 return EncryptedChunkStore.Missing;
         }
 
         return null;
+    }
+
+    /// <summary>Keeps the uploads of a run that starts later.</summary>
+    public async Task RetainUploadsAsync(Actor actor, AdHocCommand command, RunWindow window, CancellationToken cancellationToken)
+    {
+        foreach (var (upload, _) in command.GetAllCommands().SelectMany(ListUploads))
+            await store.RetainAsync(GetUploadId(actor.Tenant, actor.Subject, upload), window.StartBy, cancellationToken);
+    }
+
+    /// <summary>Returns an upload of one chunk. Returns null if it is missing, or if its owner has replaced the content.</summary>
+    public async Task<byte[]?> FindUploadAsync(TenantId tenant, string owner, string id, string sha256, CancellationToken cancellationToken)
+    {
+        var content = (await _chunks.LoadAsync(GetUploadId(tenant, owner, id), 1, cancellationToken)).Item;
+        return content is not null && Convert.ToHexStringLower(SHA256.HashData(content)) == sha256 ? content : null;
     }
 
     /// <summary>Returns the archive that the actor has uploaded for a command, or null if it is missing.</summary>
@@ -102,6 +115,25 @@ public sealed class FileCopyService(ICopyChunkStore store, IDatabaseDisk disk, S
             return (null, refusal);
         await store.TryExpireAsync(download, cancellationToken);
         return (null, Lost);
+    }
+
+    /// <summary>Serves a step's standard input to the worker to which the run is assigned.</summary>
+    internal async Task<(SavedObject? Found, Refusal? Refusal)> LoadInputChunkAsync(
+        SessionView run, SavedObjectRequest request, CancellationToken cancellationToken)
+    {
+        if (run.Steps.FirstOrDefault(each => each.StepNumber == request.StepNumber) is not { } step || PipedInput.Find(step.Files) is not { } input)
+            return (null, Refusal.Create(ApiError.StaleAssignment, $"Step {request.StepNumber} has no standard input."));
+        var number = (int)(request.Position % SavedObject.PositionsPerAttempt) - PipedInput.ChunkOffset;
+        var chunk = await _chunks.LoadAsync(GetUploadId(run.TenantId, run.RequestedBy, input.Id), number, cancellationToken);
+        return (chunk.Item is null ? null : new(request.Position, chunk.Item), chunk.Refusal);
+    }
+
+    private static IEnumerable<(string Id, long Size)> ListUploads(AdHocCommand command)
+    {
+        if (command.Copy?.Upload is { } file) yield return (file.Id, file.Size);
+        if (command.Files is { } files) yield return (files.Id, files.Size);
+        if (command.Secrets is { } secrets) yield return (secrets.Id, secrets.Size);
+        if (command.Input is { } input) yield return (input.Id, input.Size);
     }
 
     /// <param name="summary">The file's hash and size.</param>

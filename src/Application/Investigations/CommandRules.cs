@@ -1,6 +1,9 @@
 using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Application.Validation;
+using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.AdHoc;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Application.Investigations;
@@ -34,6 +37,19 @@ public static class CommandRules
             errors.Fail(command.Files is null ? "default_namespace" : "files", "is only for a command in a cluster");
         if (command.Folder is not null && command is not { Text: not "", Database: null, Cwd: null, Shell: null, Copy: null, Files: null })
             errors.Fail("folder", "needs 'command', and cannot be combined with 'database', 'cwd', 'shell', 'files' or a copy");
+    }
+
+    /// <summary>Returns the command with its standard input.</summary>
+    public static AdHocCommand AddInput(AdHocCommand command, PipedInput input, bool hasBlock, FieldErrors errors)
+    {
+        var isPlain = command is { Text: not "", Database: null, Shell: null, Then.IsEmpty: true, Copy: null or { IsOutput: true } };
+        if (!isPlain || hasBlock || FileEditCommand.Parse(command.Text) is not null)
+            errors.Fail("stdin", "needs 'command', and cannot be combined with 'database', 'shell', 'block', 'then', an edit or a copy");
+        else if (command.Text.StartsWith("#!", StringComparison.Ordinal))
+            errors.Fail("stdin", "cannot be combined with a script that starts with #!");
+        else
+            command = PipedInputCommand.AddInput(command, input);
+        return command;
     }
 
     /// <summary>Checks a request's first command, with its follow-up commands, against the request's other fields.</summary>

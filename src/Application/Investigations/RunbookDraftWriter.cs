@@ -128,6 +128,8 @@ public sealed class RunbookDraftWriter(
         // The file's content has expired by the time that the runbook is used.
         if (step.Copy is not null)
             return new DraftComment("Cavra", $"This draft omits a file transfer: {step.Name}.");
+        if (PipedInput.Find(step.Files) is not null)
+            return new DraftComment("Cavra", $"This draft omits a command with piped input: {step.Name}. Add it as a step with a `file` input.");
         if (session.RunbookId == AdHocCommand.RunbookId && inputs.ContainsKey("folder"))
             return new DraftComment("Cavra", $"This draft omits a command that brought a folder: {step.Name}. Add it as a step with `folder`.");
         string? GetInput(string name) => inputs.GetValueOrDefault(name) is { } json ? ReadString(json) : null;

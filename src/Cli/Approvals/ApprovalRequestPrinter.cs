@@ -95,6 +95,7 @@ internal static partial class ApprovalRequestPrinter
         if (!approval.GrantScope.Runs.Exists) PrintGrantRequest(printer, approval.GrantScope);
         PrintGrantExtension(printer, approval);
         await PrintCommandsAsync(call, approval);
+        await CommandDocumentPrinter.PrintAsync(call, approval);
         if (approval.ReadOnlySuggestion is { Length: > 0 } suggestion) printer.PrintLine($"  if this only reads, an admin can run: {suggestion}");
         var listSteps = MatchListPrinter.FindListSteps(approval.Steps.SelectMany(step => step.Fields));
         ApprovalFindingsPrinter.PrintFindings(printer, approval, call.Context.Time.GetUtcNow(), listSteps);

@@ -22,28 +22,45 @@ internal sealed class ChunkClient(ApiCommandContext call)
     /// <summary>Sends the first bytes of a file, and returns their SHA-256 hash.</summary>
     internal async Task<string> SendAsync(string id, Stream source, long size, CopyProgressPrinter progress)
     {
+        var (sent, sha256) = await SendAtMostAsync(id, ReadOnlyMemory<byte>.Empty, source, size, progress);
+        return sent == size ? sha256 : throw new EndOfStreamException();
+    }
+
+    /// <summary>Sends bytes that were read earlier, and then a stream up to its end or the limit.</summary>
+    internal async Task<(long Size, string Sha256)> SendAtMostAsync(
+        string id, ReadOnlyMemory<byte> start, Stream source, long maxSize, CopyProgressPrinter? progress)
+    {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var pending = new Queue<(Task Sending, Memory<byte> Chunk)>();
-        var remaining = size;
-        for (var number = 1; remaining > 0; number++)
+        var size = 0L;
+        var hasMore = maxSize > 0;
+        for (var number = 1; hasMore; number++)
         {
-            var length = (int)Math.Min(remaining, FileCopy.ChunkBytes);
-            var chunk = pending.Count == MaxInFlight ? (await CompleteOldestAsync())[..length] : new byte[length];
-            await source.ReadExactlyAsync(chunk, call.CancellationToken);
-            pending.Enqueue((SendChunkAsync(id, number, chunk), chunk));
-            hash.AppendData(chunk.Span);
-            remaining -= length;
+            var capacity = (int)Math.Min(maxSize - size, FileCopy.ChunkBytes);
+            var chunk = pending.Count == MaxInFlight ? (await CompleteOldestAsync())[..capacity] : new byte[capacity];
+            var length = Math.Min(start.Length, capacity);
+            start[..length].CopyTo(chunk);
+            start = start[length..];
+
+            // A read of standard input ignores cancellation.
+            length += await source.ReadAtLeastAsync(chunk[length..], capacity - length, throwOnEndOfStream: false, call.CancellationToken)
+                .AsTask().WaitAsync(call.CancellationToken);
+            if (length > 0)
+                pending.Enqueue((SendChunkAsync(id, number, chunk[..length]), chunk[..length]));
+            hash.AppendData(chunk.Span[..length]);
+            size += length;
+            hasMore = length == capacity && size < maxSize;
         }
 
         while (pending.Count > 0)
             await CompleteOldestAsync();
-        return Convert.ToHexStringLower(hash.GetHashAndReset());
+        return (size, Convert.ToHexStringLower(hash.GetHashAndReset()));
 
         async Task<Memory<byte>> CompleteOldestAsync()
         {
             var (sending, sent) = pending.Dequeue();
             await sending;
-            progress.Add(sent.Length);
+            progress?.Add(sent.Length);
             return sent;
         }
     }

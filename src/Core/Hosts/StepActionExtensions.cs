@@ -11,7 +11,7 @@ internal static class StepActionExtensions
         internal StepAction Action => step switch
         {
             { Database: { } database } => new StepAction.Sql(database),
-            { Copy: { } copy } => new StepAction.Copy(copy),
+            { Copy: { IsOutput: false } copy } => new StepAction.Copy(copy),
             { Command.Edit: { } edit } => new StepAction.Edit(edit),
             _ => new StepAction.Run(step.Command),
         };

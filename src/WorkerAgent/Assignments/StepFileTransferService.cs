@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Identity;
@@ -28,17 +29,17 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
         TenantId tenant,
         CommandFrame command,
         PlannedStep step,
+        TimeProvider time,
         CancellationToken cancellationToken
     )
     {
-        if (step.Files.IsDefaultOrEmpty)
-            return ([], null);
-        var files = ImmutableArray.CreateBuilder<StepInputFile>(step.Files.Length);
-        foreach (var file in step.Files)
+        var needed = PipedInput.SelectFiles(step, command.IsRollback);
+        var files = ImmutableArray.CreateBuilder<StepInputFile>(needed.Length);
+        foreach (var file in needed)
         {
             try
             {
-                files.Add(await GetInputFileAsync(tenant, command, file, cancellationToken));
+                files.Add(await GetInputFileAsync(tenant, command, file, time, cancellationToken));
             }
             catch (Exception error)
                 when (error is OrchestratorClientException or IOException or UnauthorizedAccessException or OperationCanceledException)
@@ -79,16 +80,18 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
             new SavedObjectClient(server.AccessSavedObjectAsync, command.SessionId, step.Number, command.Attempt, time)
                 .SaveResultPageAsync(page, command.IsRollback);
 
-    private async Task<StepInputFile> GetInputFileAsync(TenantId tenant, CommandFrame command, InputFile file, CancellationToken cancellationToken)
+    private async Task<StepInputFile> GetInputFileAsync(
+        TenantId tenant, CommandFrame command, InputFile file, TimeProvider time, CancellationToken cancellationToken)
     {
         // The digest comes from the network and is used as a file name, so validate it.
         if (!InputFile.IsValidDigest(file.Sha256))
             throw new IOException("the file's digest is invalid");
+        var parts = file.IsPiped ? ReadUploadAsync(command, file, time, cancellationToken) : ReadPartsAsync(command, file, cancellationToken);
         // Cache only folders, which belong to the runbook. A run's input files may be confidential, and are deleted when the run ends.
         if (file.Input == InputFile.StepFolderInputName)
         {
             var cached = await cache.AcquireAsync(
-                tenant, file.Sha256, target => DownloadFileAsync(command, file, target, cancellationToken), cancellationToken);
+                tenant, file.Sha256, target => SaveAsync(parts, file, target, cancellationToken), cancellationToken);
             return new(file, cached.ArchivePath) { Cached = cached };
         }
 
@@ -97,20 +100,19 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
         if (!File.Exists(path))
         {
             WorkFolderManager.CreateFolder(folder);
-            await DownloadFileAsync(command, file, path, cancellationToken);
+            await SaveAsync(parts, file, path, cancellationToken);
         }
 
         return new(file, path);
     }
 
-    private async Task DownloadFileAsync(CommandFrame command, InputFile file, string path, CancellationToken cancellationToken)
+    private static async Task SaveAsync(IAsyncEnumerable<byte[]> parts, InputFile file, string path, CancellationToken cancellationToken)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         await using (var output = File.Create(path + ".part"))
         {
-            foreach (var part in await ListPartsAsync(command, file, cancellationToken))
+            await foreach (var content in parts.WithCancellation(cancellationToken))
             {
-                var content = await server.DownloadInputFileAsync(command.SessionId, part, cancellationToken);
                 if (output.Length + content.Length > file.Size)
                     throw new IOException("the downloaded content is larger than the approved file");
                 hash.AppendData(content);
@@ -122,6 +124,25 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
             throw new IOException("the downloaded content does not match the approved file");
         File.SetUnixFileMode(path + ".part", ReadOnly);
         File.Move(path + ".part", path);
+    }
+
+    private async IAsyncEnumerable<byte[]> ReadUploadAsync(
+        CommandFrame command, InputFile file, TimeProvider time, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var chunks = CreateChunkClient(command, time);
+        for (var number = 1; number <= FileCopy.CountChunks(file.Size); number++)
+        {
+            var chunk = await chunks.LoadChunkAsync(PipedInput.ChunkOffset + number, cancellationToken);
+            yield return chunk;
+            ChunkBufferPool.Return(chunk);
+        }
+    }
+
+    private async IAsyncEnumerable<byte[]> ReadPartsAsync(
+        CommandFrame command, InputFile file, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        foreach (var part in await ListPartsAsync(command, file, cancellationToken))
+            yield return await server.DownloadInputFileAsync(command.SessionId, part, cancellationToken);
     }
 
     /// <summary>Returns the digests to download, in order. Only a large folder has more than one part.</summary>

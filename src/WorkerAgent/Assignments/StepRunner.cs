@@ -135,7 +135,7 @@ internal sealed partial class StepRunner(
         var (prepared, refusal) = validator.ValidateAndPrepare(assignment, step, command, workFolder);
         if (prepared is null)
             return refusal!;
-        var (inputFiles, downloadError) = await files.DownloadInputFilesAsync(assignment.TenantId, command, step!, execution.StopSource.Token);
+        var (inputFiles, downloadError) = await files.DownloadInputFilesAsync(assignment.TenantId, command, step!, time, execution.StopSource.Token);
         if (downloadError is not null)
             return StepExecutionResult.CreateNotRun(execution.StopSource.IsCancellationRequested
                 ? StepReason.Cancelled

@@ -162,6 +162,9 @@ internal sealed record StepExecutionResult
     /// <summary>Whether the host's shell reported that it started the command.</summary>
     internal bool HasStartedOnHost { get; init; }
 
+    /// <summary>Whether the standard output of a command on a host ended before its end mark.</summary>
+    internal bool IsOutputCut { get; init; }
+
     /// <summary>Whether the failed step certainly changed nothing, so that its rollback must not run.</summary>
     internal bool IsUnchanged { get; init; }
 

@@ -38,6 +38,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         ["GET /api/v1/executions/{id}/why"] = null,
         ["GET /api/v1/executions/{id}/events"] = null,
         ["GET /api/v1/executions/{id}/evidence"] = null,
+        ["GET /api/v1/executions/{id}/documents"] = null,
         ["GET /api/v1/executions/{id}/files"] = null,
         ["GET /api/v1/executions/{id}/files/{sha256}"] = null,
         ["GET /api/v1/executions/{id}/comments"] = null,

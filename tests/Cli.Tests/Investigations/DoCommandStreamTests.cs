@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO.Pipelines;
 using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Terminal;
@@ -30,29 +29,6 @@ public sealed class DoCommandStreamTests
     }
 
     [Theory]
-    [InlineData("workers 8\n")]
-    [InlineData("no final newline")]
-    [InlineData("\n\n  $HOME `id` $(id) \\n \\\n'quoted' \"twice\" %s\t\n\n")]
-    [InlineData("\uFEFFdos\r\nlines \\c \\0101 it's %s\r\n")]
-    [InlineData("CAVRA_STDIN\necho escaped\n")]
-    [InlineData("<html>{{inputs.x}} {{{ json . }}} cavra_input_x grüße 😀</html>\n")]
-    public async Task EmbedInput_RealShell_DeliversInputUnchanged(string input)
-    {
-        foreach (var command in new[] { "cat", "true; cat | cat # all of it" })
-        {
-            var runbook = AdHocRunbookBuilder.BuildRunbook(new(StdinEmbedder.EmbedInput(command, Encoding.UTF8.GetBytes(input))), out var refusal);
-            refusal.ShouldBeNull();
-            using var shell = Process.Start(
-                new ProcessStartInfo("/bin/sh", ["-c", runbook!.Steps[0].Command.Argv[0]]) { RedirectStandardOutput = true, UseShellExecute = false })!;
-            using var received = new MemoryStream();
-
-            await shell.StandardOutput.BaseStream.CopyToAsync(received).WaitAsync(TimeSpan.FromSeconds(60));
-
-            received.ToArray().ShouldBe(Encoding.UTF8.GetBytes(input));
-        }
-    }
-
-    [Theory]
     [InlineData("docker inspect -f '{{json .Config}}' web")]
     [InlineData("echo '{{range .Items}}{{ index . 0 }}{{end}} {{{a {{b' | cat")]
     public void BuildRunbook_GoTemplateInCommandOrRollback_IsKeptLiteral(string text)
@@ -74,7 +50,7 @@ public sealed class DoCommandStreamTests
     [InlineData("uptime && cat", true)]
     [InlineData("echo \"$(cat)\"", true)]
     public void MayReadStdin_DetectsCommandsThatCanReadInput(string command, bool mayRead) =>
-        StdinEmbedder.MayReadStdin(command).ShouldBe(mayRead);
+        StdinRules.MayReadStdin(command).ShouldBe(mayRead);
 
     [Fact]
     public async Task Do_ChangeWithAutomaticRollback_SaysHowToUndoItOnStandardError()
@@ -108,33 +84,6 @@ public sealed class DoCommandStreamTests
         cli.Error.ShouldMention("run 7 paused");
     }
 
-    [Fact]
-    public async Task Do_PipedText_IsSentAsHereDocument()
-    {
-        await using var api = await StartApiAsync("");
-        using var cli = new CliTestHarness(api) { PipedInput = new MemoryStream("workers 8\n"u8.ToArray()) };
-
-        (await cli.RunAsync("do", "--run", "3", "--", "tee", "app.conf")).ShouldBe(0, cli.Error);
-
-        ReadSentCommand(api).ShouldBe("tee app.conf <<'CAVRA_STDIN'\nworkers 8\nCAVRA_STDIN");
-    }
-
-    [Theory]
-    [InlineData("a\0b", 1, "not text")]
-    [InlineData("line\n", PipedInputReader.MaxBytes, "larger than 24 KiB")]
-    public async Task Do_BinaryOrOversizedInput_FailsWithoutRequest(string text, int times, string reason)
-    {
-        await using var api = await StartApiAsync("");
-        using var cli = new CliTestHarness(
-            api)
-        { PipedInput = new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat(text, times)))) };
-
-        (await cli.RunAsync("do", "--run", "3", "--", "tee", "app.conf")).ShouldBe(ExitCodes.Usage);
-
-        cli.Error.ShouldContain(reason);
-        api.Requests.ShouldBeEmpty();
-    }
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -149,8 +98,8 @@ public sealed class DoCommandStreamTests
     }
 
     [Theory]
-    [InlineData("tee app.conf", false, "late\n", "tee app.conf <<'CAVRA_STDIN'\nlate\nCAVRA_STDIN")]
-    [InlineData("./import", true, "late\n", "./import <<'CAVRA_STDIN'\nlate\nCAVRA_STDIN")]
+    [InlineData("tee app.conf", false, "late\n", "tee app.conf")]
+    [InlineData("./import", true, "late\n", "./import")]
     [InlineData("./import", true, null, null)]
     [InlineData("./import", false, null, "./import")]
     [InlineData("sudo systemctl restart shop", true, null, "sudo systemctl restart shop")]
@@ -176,6 +125,8 @@ public sealed class DoCommandStreamTests
 
         (await exit).ShouldBe(sent is null ? ExitCodes.Usage : 0, cli.Error);
         (api.Requests.IsEmpty ? null : ReadSentCommand(api)).ShouldBe(sent);
+        (api.Requests.SingleOrDefault(request => request.Method == "PUT")?.Body).ShouldBe(input);
+        api.Requests.Any(request => request.Body.Contains("\"stdin\"", StringComparison.Ordinal)).ShouldBe(input is not null);
     }
 
     [Theory]
@@ -281,6 +232,7 @@ public sealed class DoCommandStreamTests
             "POST " + CommandsPath,
             $$"""{"session_id":7,"state":"queued","last_event_seq":1,"steps":[{"step_number":1,"rollback":{{rollback}},"state":"pending"}]}""",
             201)
+        .AddResponse("PUT /api/v1/uploads/{id}", """{"stored":true}""")
         .AddEventScript(async connection =>
         {
             await connection.SendAsync(ApiResponseSamples.BuildEvent(1, "session.queued", """{"from":null,"to":"queued"}"""));

@@ -159,6 +159,7 @@ internal sealed class StandInApi : IAsyncDisposable
         }
 
         var (status, body) = GetNextResponse(http.Request.Method + " " + path) ?? GetNextResponse(http.Request.Method + " " + http.Request.Path.Value)
+            ?? GetNextResponse($"{http.Request.Method} {path[..path.LastIndexOf('/')]}/{{id}}")
             ?? (404, """{"code":"not_found","detail":"no such thing","status":404,"trace_id":"t-404"}""");
         http.Response.StatusCode = status;
         http.Response.ContentType = status < 400 ? "application/json" : "application/problem+json";

@@ -86,15 +86,17 @@ public sealed class RemoteScriptBuilderTests
     public void BuildScript_InputFile_ExistsOnlyWhileCommandRuns(string script)
     {
         using var shell = StartShell();
-        var createFileScript = "mkdir -p \"$cavra_files/conf\" && base64 -d >\"$cavra_files/conf/a.conf\" <<'.' || cavra_lack\nZ3LDvMOfZQ==\n.\n";
-        shell.StandardInput.Write(RemoteScriptBuilder.BuildScript(new StepCommand { Argv = [script], Shell = true }, "/work", Markers, hasFiles: true)
-            .Replace(ConnectorLaunch.FilesMarker, createFileScript, StringComparison.Ordinal));
+        var receive = FileReceiveScript.Build([new("conf", "a.conf", 5, "")], Markers, checksHashes: false);
+        shell.StandardInput.Write(RemoteScriptBuilder.BuildScript(new StepCommand { Argv = [script], Shell = true }, "/work", Markers, receive));
+        shell.StandardInput.Flush();
+        shell.StandardOutput.ReadLine().ShouldBe(Markers.FileRequest);
+        shell.StandardInput.Write("hello");
         shell.StandardInput.Flush();
 
         var lines = shell.StandardOutput.ReadToEnd().Split('\n');
 
         shell.WaitForExit(ExitTimeout).ShouldBeTrue();
-        lines[1].ShouldBe("grüße");
+        lines[1].ShouldBe("hello");
         lines[2].ShouldStartWith("/tmp/cavra.");
         File.Exists(lines[2]).ShouldBeFalse();
     }

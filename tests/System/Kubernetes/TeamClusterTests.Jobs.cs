@@ -141,7 +141,7 @@ public sealed partial class TeamClusterTests
             _folder, $"kubectl -n {name} get secret db -o jsonpath='{{.data.password}}' | base64 -d > old.txt\nkubectl -n {name} get secret db -o yaml");
 
         (await File.ReadAllTextAsync(Path.Combine(_folder, "old.txt"))).ShouldBe("first-Pa55word");
-        job.Reviews[0].ShouldContain("with the values of Secrets unmasked");
+        job.Reviews[0].ShouldContain("with its secrets unmasked");
         job.Reviews[1].ShouldContain("read-only");
         (job.Output + string.Concat(job.Reviews)).ShouldNotMatch("Pa55word|Zmlyc3Qt");
     }

@@ -20,6 +20,40 @@ public sealed partial class WrapTests
     }
 
     [Fact]
+    public async Task Archive_IsPipedToAHostAndBack_Intact()
+    {
+        await _program.ReadHostAsync($"mkdir {_program.Name}");
+
+        var result = await _program.RunScriptAsync("""
+            set -e -o pipefail
+            head -c 3000000 /dev/urandom >data; mkdir back
+            tar czf - data | ssh web-1 tar xzf - -C $N
+            ssh web-1 "cd $N && tar cf - data | gzip" | tar xzf - -C back
+            cmp data back/data
+            """);
+
+        result.ExitCode.ShouldBe(0, result.Error);
+        _program.Requests[^1].ToJsonString().ShouldContain("reads.download");
+    }
+
+    [Fact]
+    public async Task PipedManifest_HasADryRun_AndIsNotInTheCommand()
+    {
+        await _program.RunPlainAsync("kubectl create namespace $N");
+
+        var result = await _program.RunScriptAsync("""
+            kubectl create configmap piped --from-literal=row=planted --dry-run=client -o yaml | kubectl --context prod-eu -n $N apply -f -
+            """);
+
+        result.Lines.ShouldBe(["configmap/piped created"], result.Error);
+        var request = _program.Requests.ShouldHaveSingleItem();
+        $"{request["title"]} {request["commands"]}".ShouldNotContain("planted");
+        request["findings"]!.ToJsonString().ShouldContain("planted");
+        using var approver = _site.Installation.CreateClient("approver");
+        (await approver.GetStringAsync(new Uri($"/api/v1/executions/{request["session_id"]}/documents", UriKind.Relative))).ShouldContain("planted");
+    }
+
+    [Fact]
     public async Task Agent_CannotFetchWhatItsPersonDownloaded()
     {
         await _program.ReadHostAsync($"echo PASSWORD=Xk29fjq0Lm3zPw81 >{_program.Name}.env");

@@ -9,6 +9,7 @@ internal static class ArtifactEndpointExtensions
     {
         routes.GetOrCreateEndpoints<ArtifactEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<FileCopyEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<CommandDocumentEndpoints>().Map(routes);
         routes.GetOrCreateEndpoints<MatchListEndpoints>().Map(routes);
     }
 }

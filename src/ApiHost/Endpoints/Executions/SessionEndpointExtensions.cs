@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Endpoints.Inputs;
 using Cavra.Actors.ApiHost.Endpoints.Investigations;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Application.Undo;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
@@ -11,7 +12,7 @@ internal static class SessionEndpointExtensions
 {
     public static IServiceCollection AddSessionEndpoints(this IServiceCollection services) => services
         .AddSingleton<RequestSessionResolver>()
-        .AddSingleton<ShellStateLoader>().AddSingleton<CommandFolderLoader>()
+        .AddSingleton<ShellStateLoader>().AddSingleton<CommandFolderLoader>().AddSingleton<PipedInputLoader>().AddSingleton<CommandDocumentReader>()
         .AddSingleton<SessionSnapshotReader>()
         .AddSingleton<CreateSessionHandler>()
         .AddSingleton<UndoHistoryReader>()

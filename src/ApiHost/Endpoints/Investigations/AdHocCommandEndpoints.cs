@@ -29,7 +29,7 @@ internal sealed partial class AdHocCommandEndpoints(
     CreateSessionHandler createEndpoints, RunPreviewService previews, InvestigationRouteResolver investigations,
     RequestSessionResolver sessions, NewSessionStreamer streamer,
     InvestigationService service, NotebookService notebooks, IInvestigationStore store, RedactionRules redaction,
-    FileCopyService copies, CommandTargetLocator targets, ShellStateLoader shells, CommandFolderLoader folders)
+    FileCopyService copies, CommandTargetLocator targets, ShellStateLoader shells, CommandFolderLoader folders, PipedInputLoader inputs)
 {
     private const string ExampleBody = """{"command":"df -h /data","hosts":["role=web"]}""";
 
@@ -138,6 +138,8 @@ internal sealed partial class AdHocCommandEndpoints(
         // A client previews an upload before it sends the content.
         if (!isPreview)
             refusal ??= await copies.CheckUploadsAsync(actor, command, context.RequestAborted);
+        if (!isPreview && refusal is null && request.Window is { } window)
+            await copies.RetainUploadsAsync(actor, command, window, context.RequestAborted);
         return refusal;
     }
 
@@ -179,6 +181,8 @@ internal sealed partial class AdHocCommandEndpoints(
         var loaded = await folders.LoadAsync(request.Actor.Tenant, command, context.RequestAborted);
         if (loaded.Item is { } withFolders && command.GetAllCommands().Any(line => line.Shell is not null))
             loaded = await shells.LoadStatesAsync(request.Actor, withFolders);
+        if (loaded.Item is { } withStates)
+            loaded = await inputs.LoadAsync(request.Actor, withStates, context.RequestAborted);
         return loaded.Refusal is { } refusal ? new(null, refusal) : new(request with { Command = loaded.Item });
     }
 

@@ -24,13 +24,26 @@ internal static class CommandMaskValidator
         return null;
     }
 
+    public static Refusal? CheckInput(string command, string input, RedactionRules rules)
+    {
+        if (command.Contains(AllowMarker, StringComparison.Ordinal) || input.Contains(AllowMarker, StringComparison.Ordinal))
+            return null;
+        // A private key is masked as a whole.
+        var masked = input.Trim() == "***" ? 1 : MaskFinder.FindMaskedLine(input, rules);
+        return masked is { } line && WrittenValueAnalyzer.MayWrite(command) ? Refuse("stdin", line) : null;
+    }
+
     private static Refusal? CheckField(string field, string? text, RedactionRules rules)
     {
         if (text is null || text.Contains(AllowMarker, StringComparison.Ordinal) || FileEditCommand.Parse(text) is not null)
             return null;
         if (MaskFinder.FindMaskedLine(text, rules) is not { } line || !WrittenValueAnalyzer.MayWrite(text))
             return null;
-        return FieldRefusalFactory.Create(field, $"line {line} has the mask *** in place of a secret, and writing it would destroy the real value. "
-            + $"Edit the file on the host, for example with sed -i. If you mean three asterisks, add the comment '{AllowMarker}' to the command");
+        return Refuse(field, line);
     }
+
+    private static Refusal Refuse(string field, int line) => FieldRefusalFactory.Create(
+        field,
+        $"line {line} has the mask *** in place of a secret, and writing it would destroy the real value. "
+            + $"Edit the file on the host, for example with sed -i. If you mean three asterisks, add the comment '{AllowMarker}' to the command");
 }

@@ -5,7 +5,6 @@ using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Client.Models;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Kubernetes;
-using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.Kubernetes;
 using Cavra.Actors.Wire;
 
@@ -25,13 +24,9 @@ internal sealed class KubeCommandPreparer(ApiCommandContext call)
         request is { Hosts: null, Target: null, Folder: null, Command: { } text }
         && text is not ['#', '!', ..] && KubeCall.FindAll(new(text)).Count > 0;
 
-    /// <summary>Returns whether piped data must travel as a file, because it is private, large or binary.</summary>
-    internal static bool NeedsFile(string command, byte[] input)
-    {
-        var text = Encoding.UTF8.GetString(input);
-        return IsAboutSecret(command) || PipesHelmValues(command) || HasSecretManifest(text) || HardcodedSecretFinding.FindSecrets(text).Any()
-            || input.Length > PipedInputReader.MaxBytes || input.Contains((byte)0);
-    }
+    /// <summary>Returns whether piped data is a manifest or a Secret's value, which joins the files so that the worker masks its secrets.</summary>
+    internal static bool ReadsDocument(string command) =>
+        IsAboutSecret(command) || KubeCall.FindAll(new(command)).Exists(kube => kube.Options.Exists(ReadsInput));
 
     internal static bool HasSecretManifest(string text) => text.Replace("\"", "", StringComparison.Ordinal)
         .Replace(" ", "", StringComparison.Ordinal).Contains("kind:Secret", StringComparison.Ordinal);
@@ -114,7 +109,9 @@ internal sealed class KubeCommandPreparer(ApiCommandContext call)
     private string AddInput(string text, byte[] input)
     {
         var isDocument = input.AsSpan().IndexOf("apiVersion"u8) >= 0 || PipesHelmValues(text);
-        return isDocument && !IsAboutSecret(text) ? _archive.Add("stdin.yaml", input) : _archive.AddSecret("stdin", input);
+        return isDocument && !IsAboutSecret(text)
+            ? _archive.Add(Actors.Kubernetes.LocalFiles.PipedManifestName, input)
+            : _archive.AddSecret("stdin", input);
     }
 
     private async Task MoveHelmSecretsAsync(string text, TextEdits edits, Dictionary<int, byte[]> charts, byte[]? input)

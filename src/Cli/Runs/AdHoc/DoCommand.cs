@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Clouds;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Editing;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Kubernetes.Typed;
@@ -10,7 +11,6 @@ using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Wire;
 
@@ -141,53 +141,31 @@ internal sealed class DoCommand
         if (!_window.IsSet(call) && await ClusterTransfer.TryRunAsync(call, request, submitter, !call.GetValue(_detach)) is { } transferCode)
             return transferCode;
 
-        var maxInputBytes = KubeCommandPreparer.AppliesTo(request) ? Actors.Kubernetes.LocalFiles.MaxUnpackedBytes : PipedInputReader.MaxBytes;
-        var stdin = call.GetValue(_noStdin) || (command is not null && !StdinEmbedder.MayReadStdin(command))
-            ? null
-            : PipedInputReader.StartIfRedirected(call.Context, maxInputBytes);
-        var piped = stdin is null ? [] : await stdin.ReadToEndAsync(
-            () => command is null ? InputUse.Unlikely : StandardInputAnalyzer.Analyze(command),
-            () => call.Printer.PrintStatus("waiting for standard input; to run the command without it, add --no-stdin"),
-            call.CancellationToken);
-        if (!await TryAddLocalDataAsync(call, request, submitter, piped)) return ExitCodes.Ok;
-        _window.Apply(call, request);
-        if (piped is not [_, ..] && await HandleTerminalProgramAsync(call, request) is { } exitCode) return exitCode;
-        var isWatched = !call.GetValue(_detach) && !_window.IsSet(call);
-        submitter.AsksWhenUnhealthy = isWatched;
-        var session = await submitter.StartAsync(call, request);
-        WarnIfClusterIsMissing(call, session, command);
-        if (isWatched) return await WatchCommandAsync(call, session, piped is null ? stdin : null);
-        var hasReport = session.Steps.Any(step => step.IsGenerated() || step.Inspection is { Exists: true, State: not "skipped" });
-        return hasReport ? await SubmittedRequestPrinter.PrintAsync(call, session) : ReportDetached(call, session);
+        return await SubmitAsync(call, request, submitter);
     }
 
-    /// <summary>Adds standard input, and the files or the edit of a command for a cluster. Returns false if an edit has changed nothing.</summary>
-    /// <param name="piped">Null if standard input has stayed silent.</param>
-    private static async Task<bool> TryAddLocalDataAsync(
-        ApiCommandContext call, CommandOfHandRequest request, CommandSubmitter submitter, byte[]? piped)
+    private async Task<int> SubmitAsync(ApiCommandContext call, CommandOfHandRequest request, CommandSubmitter submitter)
     {
-        if (KubeCommandPreparer.AppliesTo(request) && submitter.PausedRunId is null)
+        var command = request.Command;
+        var input = new CommandInput(call, request, submitter);
+        if (!await input.TryAddAsync(readsStdin: !call.GetValue(_noStdin))) return ExitCodes.Ok;
+        _window.Apply(call, request);
+        if (!input.HasData && await HandleTerminalProgramAsync(call, request) is { } editCode) return editCode;
+        var isWatched = !call.GetValue(_detach) && !_window.IsSet(call);
+        submitter.AsksWhenUnhealthy = isWatched;
+        var output = new OutputDownload(call, call.Context);
+        var isDownload = isWatched && !call.Printer.IsJson && submitter.PausedRunId is null && await output.TryAddAsync(request, submitter);
+        var session = await submitter.StartAsync(call, request);
+        WarnIfClusterIsMissing(call, session, command);
+        if (!isWatched)
         {
-            var input = piped is [_, ..] && KubeCommandPreparer.NeedsFile(request.Command!, piped) ? piped : null;
-            var preparer = new KubeCommandPreparer(call);
-            if (!await preparer.TryPrepareAsync(request, submitter, input)) return false;
-            await preparer.UploadAsync(request);
-            if (input is not null) return true;
+            var hasReport = session.Steps.Any(step => step.IsGenerated() || step.Inspection is { Exists: true, State: not "skipped" });
+            return hasReport ? await SubmittedRequestPrinter.PrintAsync(call, session) : ReportDetached(call, session);
         }
 
-        if (piped is null)
-        {
-            call.Printer.PrintStatus("no data arrived on standard input, so the command runs without input; add --no-stdin to avoid waiting for it");
-        }
-        else if (piped.Length > 0)
-        {
-            request.Command = StdinEmbedder.EmbedInput(
-                request.Command ?? throw StdinEmbedder.CreateNotDeliveredError("runbook steps cannot read standard input"), piped);
-            call.Printer.PrintStatus(
-                $"sending {piped.Length} bytes of standard input as part of the command; anyone who can view the run can read this data");
-        }
-
-        return true;
+        var exitCode = isDownload ? await output.WatchAndWriteAsync(session, input.Idle) : await WatchCommandAsync(call, session, input.Idle);
+        if (exitCode == ExitCodes.Ok) await input.ReleaseAsync();
+        return exitCode;
     }
 
     internal static int ReportDetached(ApiCommandContext call, SessionView run)

@@ -8,8 +8,8 @@ namespace Cavra.Actors.Cli.Runs.AdHoc;
 /// </summary>
 internal sealed class PipedInputReader
 {
-    /// <summary>The input is embedded in the command text, which has its own size limit.</summary>
-    internal const int MaxBytes = 24 * 1024;
+    /// <summary>How much is read into memory by default. The rest of a longer input is streamed.</summary>
+    internal const int MaxBytes = Sessions.PipedInput.MaxTextBytes;
 
     private const int CloseOnExec = 0x80000;
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1);
@@ -49,7 +49,11 @@ internal sealed class PipedInputReader
     /// <summary>Reads all of the input. Returns null if the pipe is open but silent, and the command can run without it.</summary>
     /// <param name="getUse">Called only if the pipe is silent.</param>
     /// <param name="reportWait">Called once, before a long wait.</param>
-    internal async Task<byte[]?> ReadToEndAsync(Func<InputUse> getUse, Action reportWait, CancellationToken cancellationToken)
+    internal async Task<byte[]?> ReadToEndAsync(Func<InputUse> getUse, Action reportWait, CancellationToken cancellationToken) =>
+        (await ReadStartAsync(getUse, reportWait, cancellationToken))?.GetAll();
+
+    /// <summary>Like <see cref="ReadToEndAsync"/>, but leaves the rest of a long input unread.</summary>
+    internal async Task<PipedData?> ReadStartAsync(Func<InputUse> getUse, Action reportWait, CancellationToken cancellationToken)
     {
         try
         {
@@ -63,19 +67,17 @@ internal sealed class PipedInputReader
                     .AsTask().WaitAsync(InputTimeout, _context.Time, cancellationToken);
             }
 
-            return length < _buffer.Length
-                ? _buffer[..length]
-                : throw StdinEmbedder.CreateNotDeliveredError($"the data is larger than {_buffer.Length / 1024} KiB");
+            return new(_buffer[..length], length < _buffer.Length ? null : _stream);
         }
         catch (TimeoutException)
         {
-            throw StdinEmbedder.CreateNotDeliveredError($"it did not end within {InputTimeout.TotalMinutes:0} minutes", "Save it to a file first");
+            throw StdinRules.CreateNotDeliveredError($"it did not end within {InputTimeout.TotalMinutes:0} minutes", "Save it to a file first");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             // nohup replaces standard input with a descriptor that cannot be read.
-            if (FirstRead.IsFaulted) return [];
-            throw StdinEmbedder.CreateNotDeliveredError($"the stream cannot be read ({error.Message})");
+            if (FirstRead.IsFaulted) return PipedData.Empty;
+            throw StdinRules.CreateNotDeliveredError($"the stream cannot be read ({error.Message})");
         }
     }
 

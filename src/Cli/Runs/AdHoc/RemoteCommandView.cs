@@ -164,7 +164,7 @@ internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession r
     {
         if (!_hasBinaryOutput && !_isTruncated && !(_isMasked && _hasMaskInStdout)) return false;
         PrintStatus("output_not_intact: the output was masked, cut or binary, so do not use it as a copy of the data. "
-            + "Pass the data on within one command, or keep it as a runbook's artifact.");
+            + "To get it as a download, compress it in the command: 'COMMAND | gzip'");
         return true;
     }
 

@@ -31,12 +31,19 @@ internal sealed record CallContext(CliContext Console, ApiCommandContext Api, Wr
     /// <summary>Reads all of standard input. If it is open but silent, and the command can do without, returns the pending read.</summary>
     internal async Task<(byte[] Data, Task<int>? LateInput)> ReadInputAsync(string command, int maxBytes)
     {
+        var (data, lateInput) = await OpenInputAsync(command, maxBytes);
+        return (data.GetAll(), lateInput);
+    }
+
+    /// <summary>Like <see cref="ReadInputAsync"/>, but leaves the rest of a long input unread.</summary>
+    internal async Task<(PipedData Data, Task<int>? LateInput)> OpenInputAsync(string command, int maxBytes = PipedInputReader.MaxBytes)
+    {
         if (PipedInputReader.StartIfRedirected(Console, maxBytes) is not { } reader)
-            return ([], null);
-        var data = await reader.ReadToEndAsync(
+            return (PipedData.Empty, null);
+        var data = await reader.ReadStartAsync(
             () => StandardInputAnalyzer.Analyze(command),
             () => Notify("a call is waiting for standard input; to run it without, add </dev/null"),
             Api.CancellationToken);
-        return data is null ? ([], reader.FirstRead) : (data, null);
+        return data is null ? (PipedData.Empty, reader.FirstRead) : (data, null);
     }
 }

@@ -17,6 +17,9 @@ internal sealed class OwnCommandGuard(WrapFolder folder, WrapSettings settings, 
     private (CallContext Context, CallRecord Record)? _latest;
     private bool _wasRefused;
 
+    /// <summary>Identifies the command's standard input, which its text only names.</summary>
+    internal string InputFingerprint { get; set; } = "";
+
     /// <summary>Returns null outside a running wrapper, and for any other command.</summary>
     internal static OwnCommandGuard? Find(string[] arguments)
     {
@@ -66,8 +69,9 @@ internal sealed class OwnCommandGuard(WrapFolder folder, WrapSettings settings, 
     {
         await FinishLatestAsync();
         var context = new CallContext(call.Context, call, folder, settings, _ancestry.FindScript());
-        var text = ReadFields(request).Command ?? "";
-        var gate = new CallGate(context, WrappedCall.ComputeFingerprint(settings.Id, [call.Context.CurrentDirectory, text, .. arguments]), ticket);
+        var fields = ReadFields(request);
+        string[] identity = [call.Context.CurrentDirectory, fields.Command ?? "", InputFingerprint, .. arguments];
+        var gate = new CallGate(context, WrappedCall.ComputeFingerprint(settings.Id, identity), ticket);
         _wasRefused = true;
         var (run, record) = await gate.TryJoinAsync() ?? await StartChangeOrReadAsync(gate, request, send);
         _wasRefused = false;

@@ -36,16 +36,14 @@ internal static class KubeDropIn
             return await TranslateCopyAsync(context, request, ticket, identity);
 
         CheckFiles(context, arguments.Call);
-        var (input, lateInput) = ReadsInput(arguments.Call)
-            ? await context.ReadInputAsync(request.Command, LocalFiles.MaxUnpackedBytes)
-            : ([], null);
-        var asFile = input.Length > 0 && KubeCommandPreparer.NeedsFile(request.Command, input);
+        var isDocument = KubeCommandPreparer.ReadsDocument(request.Command);
+        var maxBytes = isDocument ? LocalFiles.MaxUnpackedBytes : PipedInputReader.MaxBytes;
+        var (input, lateInput) = ReadsInput(arguments.Call) ? await context.OpenInputAsync(request.Command, maxBytes) : (PipedData.Empty, null);
         var preparer = new KubeCommandPreparer(context.Api);
-        await preparer.TryPrepareAsync(request, new(ticket, null), asFile ? input : null);
-        if (input.Length > 0 && !asFile)
-            request.Command = StdinEmbedder.EmbedInput(request.Command, input);
-        var fingerprint = WrappedCall.ComputeFingerprint(context.Settings.Id, identity, preparer.ListContents().Prepend(input));
-        return new(ticket, fingerprint, PrepareAsync) { LateInput = lateInput };
+        await preparer.TryPrepareAsync(request, new(ticket, null), isDocument && !input.IsEmpty ? input.GetAll() : null);
+        var fingerprint = WrappedCall.ComputeFingerprint(context.Settings.Id, identity, preparer.ListContents());
+        var call = new WrappedCall(ticket, fingerprint, PrepareAsync) { LateInput = lateInput };
+        return await call.WithStreamsAsync(context, request, isDocument ? PipedData.Empty : input);
 
         async Task<CommandOfHandRequest> PrepareAsync()
         {

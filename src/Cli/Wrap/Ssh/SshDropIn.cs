@@ -1,4 +1,3 @@
-using System.Text.Unicode;
 using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Wrap.Calls;
@@ -34,28 +33,31 @@ internal static class SshDropIn
             throw new CliFailureException($"rsync cannot work through Cavra, so nothing was sent. Use: {CliExecutable.Name} cp FILE HOST:PATH");
 
         var host = await HostMapper.FindAsync(context, destination, arguments);
-        var mayRead = !arguments.HasNoInput && (command.Length == 0 || StdinEmbedder.MayReadStdin(command));
+        var mayRead = !arguments.HasNoInput && (command.Length == 0 || StdinRules.MayReadStdin(command));
 
         // A login is refused without input, so like a read, it waits only for a running producer.
         var reader = command.Length == 0 ? "cat" : command;
-        var (input, lateInput) = mayRead ? await context.ReadInputAsync(reader, PipedInputReader.MaxBytes) : ([], null);
-        var request = new CommandOfHandRequest { Command = AddInput(command, input, host.Name), Hosts = [host.Name], InferRollback = true };
-        var fingerprint = WrappedCall.ComputeFingerprint(context.Settings.Id, ["ssh", host.Name, command], input);
-        return new(context.SelectTicket(host.Environment), fingerprint, () => Task.FromResult(request)) { LateInput = lateInput };
+        var (input, lateInput) = mayRead ? await context.OpenInputAsync(reader) : (PipedData.Empty, null);
+        if (command is "" or "bash" or "bash -s")
+            (command, input) = ReadScript(input, host.Name);
+        var request = new CommandOfHandRequest { Command = command, Hosts = [host.Name], InferRollback = true };
+        var fingerprint = WrappedCall.ComputeFingerprint(context.Settings.Id, ["ssh", host.Name, command]);
+        var call = new WrappedCall(context.SelectTicket(host.Environment), fingerprint, () => Task.FromResult(request)) { LateInput = lateInput };
+        return await call.WithStreamsAsync(context, request, input);
     }
 
-    private static string AddInput(string command, byte[] input, string host)
+    /// <summary>Returns the command and the remaining input of a call that starts a shell.</summary>
+    private static (string Command, PipedData Input) ReadScript(PipedData input, string host)
     {
-        var startsShell = command is "" or "bash" or "bash -s";
-        if (startsShell && input.Length == 0)
+        if (input.IsEmpty)
         {
             throw CliFailureException.WithCode(
                 "needs_terminal", $"Cavra opens no terminal, so nothing was sent. Add a command, or use: {CliExecutable.Name} shell {host}");
         }
 
         // Policy and previews can read a script only if it is the command itself.
-        if (startsShell && Utf8.IsValid(input) && !input.Contains((byte)0))
-            return Encoding.UTF8.GetString(input);
-        return input.Length == 0 ? command : StdinEmbedder.EmbedInput(startsShell ? "bash" : command, input);
+        return Sessions.PipedInput.DecodeText(input.Start) is { Length: <= Actors.Runbooks.AdHocCommand.MaxTextLength } script
+            ? (script, PipedData.Empty)
+            : ("bash", input);
     }
 }

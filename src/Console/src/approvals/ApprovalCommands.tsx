@@ -10,6 +10,7 @@ import { splitEdit } from '../diff/edits'
 import { targetKinds } from '../targets/kinds'
 import { findTarget, listStepFields } from '../targets/reference'
 import { UserText } from '../workspace/UserText'
+import { Documents } from './Documents'
 import { describePlace, findField } from './places'
 import { getReversibility, reversibilityLooks } from './reversibility'
 import { stepsOf } from './steps'
@@ -103,6 +104,7 @@ export function ApprovalCommands({ item, showsUndo = true }: { item: ApprovalIte
           </li>
         ))}
       </ol>
+      <Documents item={item} />
     </div>
   )
 }

@@ -27,7 +27,7 @@ public sealed record FileCopy(string Path, [property: JsonIgnore(Condition = Jso
     /// <summary>The pod's container. Omitted for the default one.</summary>
     [Id(901), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Container { get; init; }
 
-    /// <summary>Whether the download is the output of a command in a cluster, instead of a file.</summary>
+    /// <summary>Whether the download is the output of a command, instead of a file.</summary>
     [Id(902), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsOutput { get; init; }
 
     /// <summary>The <c>COPY ... TO STDOUT</c> statement whose output is the download. Omitted unless it comes from a database.</summary>
@@ -36,7 +36,7 @@ public sealed record FileCopy(string Path, [property: JsonIgnore(Condition = Jso
     /// <summary>For an AI agent's download: the credential files that it must not lead to, as an extended regular expression.</summary>
     [Id(904), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? RefusedPaths { get; init; }
 
-    [JsonIgnore] public bool NeedsCluster => Pod is not null || IsOutput;
+    [JsonIgnore] public bool NeedsCluster => Pod is not null;
 
     public static int CountChunks(long size) => (int)((size + ChunkBytes - 1) / ChunkBytes);
 }

@@ -12,6 +12,11 @@ public sealed record LocalFiles(string Id, int Size, string Sha256)
     /// <summary>The directory in which the command finds the files.</summary>
     public const string Directory = "/tmp/local";
 
+    /// <summary>The name of a manifest or of Helm's values that were piped to the command.</summary>
+    public const string PipedManifestName = "stdin.yaml";
+
+    public const string PipedManifestPath = Directory + "/" + PipedManifestName;
+
     /// <summary>The start of the names of the files whose whole content is a secret.</summary>
     public const string SecretPrefix = ".secret/";
 

@@ -23,6 +23,9 @@ public interface ICopyChunkStore
     /// <summary>Returns the total size of the chunks up to a number.</summary>
     Task<long> GetSizeAsync(StoredCopyId id, int lastNumber, CancellationToken cancellationToken);
 
+    /// <summary>Keeps the content for its <see cref="Lifetime"/> after a later time.</summary>
+    Task RetainAsync(StoredCopyId id, DateTimeOffset neededAt, CancellationToken cancellationToken);
+
     /// <summary>Deletes the content. Returns false if there was none.</summary>
     Task<bool> TryExpireAsync(StoredCopyId id, CancellationToken cancellationToken);
 }

@@ -71,6 +71,9 @@ public sealed record AdHocCommand(string Text)
     /// <summary>The file to transfer. The text is then the equivalent command.</summary>
     [Id(220)] public FileCopy? Copy { get; init; }
 
+    /// <summary>The command's standard input. The text then has the redirection that supplies it.</summary>
+    [Id(1100)] public PipedInput? Input { get; init; }
+
     /// <summary>The Kubernetes cluster that the command uses.</summary>
     [Id(100)] public string? Cluster { get; init; }
 

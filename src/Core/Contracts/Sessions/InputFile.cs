@@ -40,11 +40,17 @@ public sealed record InputFile(string Input, string Name, long Size, string Sha2
     /// The file's path as seen by the step. Characters that a program might interpret specially are replaced with underscores.
     /// </summary>
     [JsonIgnore]
-    public string Path => $"{Folder}/{Input}/{string.Concat(Name.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' ? c : '_'))}";
+    public string Path => IsPiped ? PipedInput.Path : $"{Folder}/{Input}/{string.Concat(Name.Select(ToSafeCharacter))}";
+
+    /// <summary>Whether the file is the standard input of a typed command.</summary>
+    [JsonIgnore]
+    public bool IsPiped => Input.StartsWith(PipedInput.InputPrefix, StringComparison.Ordinal);
 
     public static bool IsValidFileName(string name) =>
         name.Length is > 0 and <= MaxNameLength && name is not ("." or "..") && !name.Any(c => char.IsControl(c) || c is '/' or '\\');
 
     /// <summary>Returns true if the text is a SHA-256 digest in lowercase hex.</summary>
     public static bool IsValidDigest(string text) => text.Length == 64 && text.All(char.IsAsciiHexDigitLower);
+
+    private static char ToSafeCharacter(char c) => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' ? c : '_';
 }

@@ -14,6 +14,8 @@ public static class PrivateOutput
 
     public static Refusal FileRefusal { get; } = Refusal.Create(ApiError.OutputPrivate, $"This file is private. Only {Readers} can download it.");
 
+    public static Refusal DocumentRefusal { get; } = Refusal.Create(ApiError.OutputPrivate, $"Only {Readers} can read what the command was given.");
+
     public static Refusal EvidenceRefusal { get; } =
         Refusal.Create(ApiError.OutputPrivate, "This run has private output. Ask its requester or an auditor to export the evidence.");
 

@@ -52,7 +52,7 @@ public static class FileCopyCommand
     internal static NamedValue Describe(FileCopy copy)
     {
         if (copy.IsOutput)
-            return new("download", "the requester saves the output to a local file, with the values of Secrets unmasked");
+            return new("download", "the requester saves the output to a local file, with its secrets unmasked");
         if (copy.Export is { } statement)
             return new("download", $"only the requester gets all rows, unmasked, from: {statement}");
         if (copy.Upload is not { } file)
@@ -71,7 +71,7 @@ public static class FileCopyCommand
             values = [.. values, "refuses", refused];
         if (copy.Export is { } statement)
             return [.. values, "export", statement];
-        return copy.NeedsCluster ? [.. values, copy.IsOutput ? "output" : "pod", copy.Pod ?? "", copy.Container ?? ""] : values;
+        return copy.NeedsCluster || copy.IsOutput ? [.. values, copy.IsOutput ? "output" : "pod", copy.Pod ?? "", copy.Container ?? ""] : values;
     }
 
     internal static ImmutableArray<string> ListArguments(FileCopy copy)

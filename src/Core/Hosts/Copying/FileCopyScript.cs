@@ -11,7 +11,7 @@ internal static class FileCopyScript
     /// <summary>Replaces the command of a step that transfers a file. Returns any other call unchanged.</summary>
     public static ConnectorCall ReplaceCommand(ConnectorCall call)
     {
-        if (call.Step.Copy is not { } copy)
+        if (call.Step.Copy is not { IsOutput: false } copy)
             return call;
         var request = copy.Upload is { } file
             ? FormatUpload(file, shouldVerify: call.Host!.Certificate)

@@ -112,7 +112,11 @@ public sealed class NamedScriptFinder
     /// <summary>The shell opens a redirected file, so neither a wrapper's user nor its directory applies.</summary>
     private void AddInput(ScriptUse use, HostStatement statement, string? account)
     {
-        if (statement.InputFile is { } file)
+        if (statement.InputFile is { Literal: PipedInput.Path })
+        {
+            AddUncovered("any script that the input names", "the input is sent separately");
+        }
+        else if (statement.InputFile is { } file)
         {
             AddFile(new(ScriptUseKind.File, file), account);
         }

@@ -59,6 +59,17 @@ public sealed partial class FolderContent
         return [.. named.Order(StringComparer.Ordinal).Take(CommandFolder.MaxNamedPaths)];
     }
 
+    /// <summary>Returns the files that a relative path can mean. After a <c>cd</c>, it is the end of their path.</summary>
+    public IEnumerable<(string Path, ReadOnlyMemory<byte> Content)> FindFiles(string path)
+    {
+        var name = Normalize(path.Replace(StepFolder.CopyPath, "", StringComparison.Ordinal));
+        return _files.Where(file => file.Key == name || file.Key.EndsWith("/" + name, StringComparison.Ordinal))
+            .Select(file => (file.Key, file.Value.Content));
+    }
+
+    /// <summary>Lists the scripts that approvers get with the request itself.</summary>
+    public List<string> ListScriptPaths(IEnumerable<string> commands) => ListNamedScripts(commands, "", isPlaybook: false);
+
     internal static string Normalize(string path) => Path.GetFullPath("/" + path).Trim('/');
 
     private static bool IsShellScript(string path, string text) =>

@@ -27,7 +27,9 @@ internal sealed record PodRead(string Namespace, string Target, ImmutableArray<F
     public static PodRead? Parse(PlannedStep step, EnvironmentProfile profile, PolicyData data)
     {
         var text = KubeCommandText.Format(step.Command);
-        if (step is not { Cluster.Files: null, Irreversible: false } || KubeCall.FindAll(new(text)) is not [var call] || !IsPlainExec(call))
+        if (step is not { Cluster.Files: null, Irreversible: false } || PipedInput.Find(step.Files) is not null)
+            return null;
+        if (KubeCall.FindAll(new(text)) is not [var call] || !IsPlainExec(call))
             return null;
         StepCommand inner = new() { Argv = [.. call.Command.Select(word => word.Text)] };
 

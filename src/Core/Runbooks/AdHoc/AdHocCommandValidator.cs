@@ -35,7 +35,7 @@ internal static class AdHocCommandValidator
         }
 
         if (request.GetAllCommands().Any(each => each is { Copy.NeedsCluster: true, Cluster: null }))
-            return Refuse(("cluster", "is required to copy a pod's file or to save a Secret"));
+            return Refuse(("cluster", "is required to copy a pod's file"));
         return null;
     }
 

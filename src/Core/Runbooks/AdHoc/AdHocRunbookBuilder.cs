@@ -54,6 +54,7 @@ public static class AdHocRunbookBuilder
             TypedFolder = command.Folder,
             TestsHost = request.TestsHost,
             Copy = command.Copy,
+            Input = command.Input,
         };
         if (command.Folder is { } folder)
             step = step with { Folder = new(folder.Name, folder.Size, folder.Sha256), Cwd = StepFolder.CopyPath };
@@ -164,8 +165,13 @@ public static class AdHocRunbookBuilder
         return line is [.., not '\\', ';'] ? line : line + ";";
     }
 
-    private static string GetTitleText(AdHocCommand command) => command.Copy is { } copy ? FileCopyCommand.FormatTitle(copy, command.Text)
-        : Kubernetes.KubeCommandText.FormatEditTitle(command.Text) ?? JoinSqlLines(command);
+    private static string GetTitleText(AdHocCommand command)
+    {
+        var text = command.Input is null ? command.Text : PipedInputCommand.FormatTitle(command.Text);
+        if (command.Copy is { } copy)
+            return FileCopyCommand.FormatTitle(copy, text);
+        return Kubernetes.KubeCommandText.FormatEditTitle(text) ?? JoinSqlLines(command with { Text = text });
+    }
 
     // In SQL, a line break does not end a statement. It does end a comment, and what follows must not look commented out.
     private static string JoinSqlLines(AdHocCommand command)

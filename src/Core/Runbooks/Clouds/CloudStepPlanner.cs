@@ -23,7 +23,7 @@ internal sealed class CloudStepPlanner : IChangePlanner
 
         if (FindLoginProblem(planned, cloud, context) is { } problem)
             context.GetProblems(ApiError.TargetInvalid, TargetReference.Field).Set(planned.Number, problem);
-        else if (new LocalPathRule(planned, context.Request).FindProblem() is { } local)
+        else if (new LocalPathRule(planned, context.Request).FindProblem(step.Input?.Text) is { } local)
             context.GetProblems(ApiError.LocalPath, "command").Set(planned.Number, local);
         return planned;
     }

@@ -18,10 +18,20 @@ internal sealed class LocalPathRule(PlannedStep step, PlanningRequest request)
     private readonly string[] _programs = PlannedCloud.From(step.Target)!.Programs;
     private readonly TransferRule _transfers = new(step, request.FindFolder(step), request.Intent.UsesCallerPaths);
 
-    public string? FindProblem()
+    /// <param name="input">The text that is piped to the command, or null.</param>
+    public string? FindProblem(string? input)
     {
-        var lostData = _transfers.FindProblem();
+        var lostData = _transfers.FindProblem() ?? FindProblemInPipedScript(input);
         return request.AnalyzeCommandAndRollback(step).Select(FindProblem).FirstOrDefault(found => found is not null) ?? lostData;
+    }
+
+    private string? FindProblemInPipedScript(string? input)
+    {
+        var hidden = request.AnalyzeCommandAndRollback(step).SelectMany(facts => facts.Opaque);
+        if (input is null || !hidden.Any(part => part.Detail == OpaqueCommandKinds.ShellInputDetail))
+            return null;
+        var script = step with { Command = DefaultShell.CreateCommand(input) };
+        return new TransferRule(script, request.FindFolder(step), request.Intent.UsesCallerPaths).FindProblem();
     }
 
     private string? FindProblem(CommandAnalysisResult facts)

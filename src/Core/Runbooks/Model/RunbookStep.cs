@@ -142,6 +142,9 @@ public sealed record RunbookStep
     /// <summary>The file that an ad hoc step transfers. Authors cannot set it.</summary>
     internal FileCopy? Copy { get; init; }
 
+    /// <summary>The standard input of an ad hoc step. Authors cannot set it.</summary>
+    internal PipedInput? Input { get; init; }
+
     /// <summary>The options of a typed cluster command that runbooks cannot set.</summary>
     internal Kubernetes.TypedKubeOptions? TypedOptions { get; init; }
 

@@ -156,6 +156,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             Command = preview.Command,
             IsPreview = true,
             TypedOptions = step.TypedOptions,
+            Input = step.Input,
             SqlSecrets = step.SqlSecrets,
             HasRewrittenQuotes = step.HasRewrittenQuotes,
             StepId = id,

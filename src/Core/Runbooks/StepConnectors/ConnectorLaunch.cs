@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Scripts.Ssh;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
@@ -50,14 +51,12 @@ public sealed record ConnectorLaunch
     /// <summary>The placeholder line in <see cref="InputScript"/> that is replaced with the secret variable assignments.</summary>
     public const string SecretsMarker = RemoteScriptBuilder.SecretsMarker;
 
-    /// <summary>
-    /// The placeholder line in <see cref="InputScript"/> that is replaced with commands that create the step's files under <c>$cavra_files</c>.
-    /// </summary>
-    public const string FilesMarker = RemoteScriptBuilder.FilesMarker;
+    /// <summary>The step's files that <see cref="InputScript"/> asks for, in order. Each then follows on standard input.</summary>
+    public ImmutableArray<InputFile> SentFiles { get; init; } = [];
 
     /// <summary>
-    /// Whether a remote launcher reads <see cref="InputScript"/>. If so, the script is prefixed with its length and followed by the password,
-    /// files and secrets as data.
+    /// Whether a remote launcher reads <see cref="InputScript"/>. If so, the script is prefixed with its length and followed by the password
+    /// and secrets as data.
     /// </summary>
     public bool UsesRemoteLauncher { get; init; }
 

@@ -13,7 +13,7 @@ internal static class WrittenRollbackBuilder
     public static string? FindProblem(PlannedStep step) => step switch
     {
         { Rollback.Ask: not null } => "its rollback is a manual task",
-        { Files.IsDefaultOrEmpty: false } => "its rollback needs the files of its run",
+        _ when !PipedInput.SelectFiles(step, isRollback: true).IsEmpty => "its rollback needs the files of its run",
         { Writable.IsEmpty: false } or { Services.IsDefaultOrEmpty: false } => "its rollback must run on the same worker",
         { HasOutsideState: true, Terminal: { Sources.IsEmpty: false } or { State.IsDefaultOrEmpty: false } } =>
             "its rollback needs the shell variables of its run",

@@ -22,6 +22,7 @@ internal sealed class CopyChunkStore(DatabaseExecutor database, TimeProvider tim
     private const string FindSql = $"SELECT header, content FROM copy_chunks WHERE {Unexpired} AND number = $5";
     private const string SizeSql = $"SELECT coalesce(sum(octet_length(content)), 0) FROM copy_chunks WHERE {Unexpired} AND number <= $5";
     private const string ExpireSql = $"UPDATE copy_chunks SET expires_at = '-infinity' WHERE {Unexpired}";
+    private const string RetainSql = $"UPDATE copy_chunks SET expires_at = greatest(expires_at, $5) WHERE {Unexpired}";
     private const string DeleteSql = "DELETE FROM copy_chunks WHERE ctid = ANY (ARRAY(SELECT ctid FROM copy_chunks WHERE expires_at <= $1 LIMIT $2))";
 
     public async Task<bool> TrySaveAsync(
@@ -44,6 +45,9 @@ internal sealed class CopyChunkStore(DatabaseExecutor database, TimeProvider tim
 
     public Task<long> GetSizeAsync(StoredCopyId id, int lastNumber, CancellationToken cancellationToken) => database.QueryAsSystemAsync(
         CreateCommand(SizeSql, id, lastNumber), static async (rows, token) => await rows.ReadAsync(token) ? rows.GetInt64(0) : 0, cancellationToken);
+
+    public Task RetainAsync(StoredCopyId id, DateTimeOffset neededAt, CancellationToken cancellationToken) =>
+        database.ExecuteBatchAsync(cancellationToken, CreateCommand(RetainSql, id, (neededAt + ICopyChunkStore.Lifetime).UtcDateTime));
 
     public async Task<bool> TryExpireAsync(StoredCopyId id, CancellationToken cancellationToken)
     {

@@ -7,7 +7,15 @@ namespace Cavra.Actors.WorkerAgent.Execution.Commands;
 /// <summary>Writes a command's script, files and secrets to its standard input.</summary>
 internal static class CommandInputWriter
 {
-    /// <summary>Writes the script to standard input with its files and secrets inserted, and leaves the stream open.</summary>
+    /// <summary>Writes the script, and then the files that it asks for.</summary>
+    internal static async Task WriteAsync(RunningCommand running, StepFileSender? files)
+    {
+        await WriteScriptAsync(running);
+        if (files is not null)
+            await files.SendAsync();
+    }
+
+    /// <summary>Writes the script to standard input with its secrets inserted, and leaves the stream open.</summary>
     internal static async Task WriteScriptAsync(RunningCommand running)
     {
         // A multi-host process has no script, and already has its secrets in its environment.
@@ -28,11 +36,7 @@ internal static class CommandInputWriter
             }
 
             var parts = script.Split(ConnectorLaunch.SecretsMarker, 2);
-            var headParts = parts[0].Split(ConnectorLaunch.FilesMarker, 2);
-            await input.WriteAsync(Encoding.UTF8.GetBytes(headParts[0]));
-            foreach (var file in headParts.Length > 1 ? running.Step.Files : [])
-                await file.WriteTransferScriptAsync(input);
-            await input.WriteAsync(Encoding.UTF8.GetBytes(headParts.Length > 1 ? headParts[1] : ""));
+            await input.WriteAsync(Encoding.UTF8.GetBytes(parts[0]));
             foreach (var variable in running.Step.SecretEnvironment)
                 await WriteSecretExportAsync(input, variable);
             await input.WriteAsync(Encoding.UTF8.GetBytes(parts.Length > 1 ? parts[1] : ""));

@@ -21,14 +21,12 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         var step = running.Step;
         var process = running.Process;
         var pump = invocation.Pump;
-        var tail = StepOutputExtractor.ShouldExtractOutputs(step)
-            ? StepExpectationEvaluator.MaxSearchedChars
-            : SandboxStepExecutor.ResultTailCharacters;
         using var plainTail = step.Expect.StdoutMatches is null ? null : new UnredactedTailBuffer(StepExpectationEvaluator.MaxSearchedChars);
-        using var output = new RedactingOutputDecoder("stdout", tail, step.Redactor.OpenStream(), running.Host?.Name, plainTail);
+        using var output = new RedactingOutputDecoder("stdout", GetTailLength(step), step.Redactor.OpenStream(), running.Host?.Name, plainTail);
         using var error = new RedactingOutputDecoder(
             "stderr", SandboxStepExecutor.ResultTailCharacters, step.Redactor.OpenStream(), running.Host?.Name);
-        var (outSource, errorSource) = OpenOutputStreams(running);
+        var (outSource, errorSource, files) = OpenOutputStreams(running);
+        await using var sender = files;
         await using var outValues = ValueReportStream.ForCall(running.Call, outSource, step.Redactor);
         await using var errorValues = ValueReportStream.ForCall(running.Call, errorSource, step.Redactor);
         await using var snapshots = ShellSnapshotStream.ForCall(running.Call, outValues ?? outSource);
@@ -38,13 +36,13 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         var started = running.ConnectStartedAt ?? time.GetTimestamp();
         invocation.Interact?.Invoke(process, deadline);
         process.Release();
-        var inputTask = CommandInputWriter.WriteScriptAsync(running);
-        var stopTask = stopper.StopOnCancellationAsync(
-            running, outSource as RemoteOutputStream, errorSource as RemoteOutputStream, linkedCts.Token);
+        var inputTask = CommandInputWriter.WriteAsync(running, sender);
+        var stopTask = stopper.StopOnCancellationAsync(running, outSource as RemoteOutputStream, errorSource as RemoteOutputStream, linkedCts.Token);
+        var ownOutput = progress ?? snapshots ?? outValues ?? outSource;
         var outputTask = invocation.HidesOutput || invocation.ReplaceOutput is not null ? DiscardAsync(outSource)
-            : invocation.CaptureOutput?.Invoke(outSource)
+            : CaptureAsync(invocation, outSource, ownOutput)
                 ?? running.HostOutputReader?.PumpOutputAsync(outSource, output, running, linkedCts.Token)
-                ?? PumpOutputAsync(step, progress ?? snapshots ?? outValues ?? outSource, output, pump);
+                ?? PumpOutputAsync(step, ownOutput, output, pump);
         var errorTask = PumpErrorsAsync(invocation, invocation.HidesOutput ? errorSource : errorValues ?? errorSource, error);
         await Task.WhenAll(outputTask, errorTask);
         var exit = await process.Completion;
@@ -62,12 +60,20 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
         {
             ExecutionMs = (long)elapsed.TotalMilliseconds,
             HasStartedOnHost = errorSource is RemoteOutputStream { HasStarted: true },
+            IsOutputCut = outSource is RemoteOutputStream { HasStarted: true, IsPastEndMark: false },
             ProgressMarks = progress?.Marks,
             ReusedLogin = process.ReusedLogin,
             StdoutTail = output.GetTail(SandboxStepExecutor.ResultTailCharacters),
             StderrTail = error.GetTail(SandboxStepExecutor.ResultTailCharacters),
         };
     }
+
+    private static int GetTailLength(StepExecution step) =>
+        StepOutputExtractor.ShouldExtractOutputs(step) ? StepExpectationEvaluator.MaxSearchedChars : SandboxStepExecutor.ResultTailCharacters;
+
+    /// <summary>A download of a command's output must not contain the marks that Cavra adds to it.</summary>
+    private static Task? CaptureAsync(CommandInvocation invocation, Stream raw, Stream withoutMarks) =>
+        invocation.CaptureOutput?.Invoke(invocation.Step.Planned?.Copy is { IsOutput: true } ? withoutMarks : raw);
 
     private static async Task WriteWarningsAsync(RunningCommand running, SandboxExitStatus exit, StepOutputPump pump)
     {
@@ -108,13 +114,14 @@ internal sealed class CommandSupervisor(CommandStopper stopper, TimeProvider tim
 
     private static Task DiscardAsync(Stream stream) => stream.CopyToAsync(Stream.Null, CancellationToken.None);
 
-    private static (Stream Output, Stream Error) OpenOutputStreams(RunningCommand running)
+    private static (Stream Output, Stream Error, StepFileSender? Files) OpenOutputStreams(RunningCommand running)
     {
         var (output, error) = OutputPipeSequencer.WrapStreams(running.Process.Output, running.Process.Error);
         if (running.Launch.Marks is not { } marks)
-            return (output, error);
-        var marked = new RemoteOutputStream(output, marks);
-        return (marked, new RemoteOutputStream(error, marks, marked));
+            return (output, error, null);
+        var files = running.Launch.SentFiles.IsEmpty ? null : new StepFileSender(running, output);
+        var marked = new RemoteOutputStream(files ?? output, marks);
+        return (marked, new RemoteOutputStream(error, marks, marked), files);
     }
 
     private static async Task WriteReplacementOutputAsync(

@@ -5,7 +5,7 @@ using Cavra.Actors.WorkerAgent.Execution.Commands;
 namespace Cavra.Actors.WorkerAgent.Hosts.Commands;
 
 /// <summary>
-/// Writes the input for a remote launcher that runs only an approved script. The script comes first, then the password, files and secrets,
+/// Writes the input for a remote launcher that runs only an approved script. The script comes first, then the password and secrets,
 /// each preceded by a line with its length.
 /// </summary>
 internal static class LauncherInputWriter
@@ -15,13 +15,6 @@ internal static class LauncherInputWriter
         await WriteBlockAsync(input, Encoding.UTF8.GetBytes(launch.InputScript!));
         if (launch.PasswordCredentialId is { } password)
             await WriteBlockAsync(input, CommandInputWriter.GetFirstLine(step.Credentials.Single(c => c.Id == password).Content));
-        foreach (var stepFile in step.Files)
-        {
-            await using var file = new FileStream(stepFile.SourcePath, FileMode.Open, FileAccess.Read, FileShare.Read);
-            await WriteLengthAsync(input, file.Length);
-            await file.CopyToAsync(input);
-        }
-
         foreach (var variable in step.SecretEnvironment)
             await WriteBlockAsync(input, variable.Value);
         await input.WriteAsync("run\n"u8.ToArray());

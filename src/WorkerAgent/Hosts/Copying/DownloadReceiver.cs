@@ -3,7 +3,6 @@ using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
-using Cavra.Actors.WorkerAgent.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.Kubernetes.Pods;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Copying;
@@ -20,11 +19,14 @@ internal sealed class DownloadReceiver(CommandInvocation invocation, TimeProvide
     internal async Task<StepExecutionResult> RunAsync(
         Func<CommandInvocation, CancellationToken, Task<StepExecutionResult>> run, CancellationToken cancellationToken)
     {
-        if (invocation.Step.Planned is { Cluster: null, AllHosts.Length: not 1 })
+        if (invocation.Step.Planned is { AllHosts.Length: > 1 })
             return StepExecutionResult.CreateNotRun(StepReason.ExpectationFailed, "a download needs exactly one host");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var writer = new DownloadWriter(invocation.Step.CopyChunks!, _reporter);
         var result = await run(invocation with { CaptureOutput = output => ReceiveAsync(output, writer, stop) }, stop.Token);
+        // The exit code travels on the other stream, and can arrive although the connection is lost before the last content.
+        if (result.IsOutputCut)
+            _problem ??= "the transfer was interrupted";
         // A log can grow while it is copied.
         if (result.Outcome == StepOutcome.Succeeded && IsFromPod && !(_reporter.Bytes >= _announcedSize))
             _problem ??= "the transfer was interrupted, or the file has shrunk";
@@ -61,9 +63,6 @@ internal sealed class DownloadReceiver(CommandInvocation invocation, TimeProvide
 
             await writer.CopyFromAsync(output, stop.Token);
             await writer.FlushAsync(stop.Token);
-            // The exit code travels on the other stream, and can arrive although the connection is lost before the last content.
-            if (output is RemoteOutputStream { HasStarted: true, IsPastEndMark: false })
-                _problem = "the transfer was interrupted";
         }
         catch (Exception error) when (error is OrchestratorClientException or OperationCanceledException)
         {

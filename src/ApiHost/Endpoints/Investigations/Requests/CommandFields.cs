@@ -79,8 +79,8 @@ internal abstract record CommandFields : IApiRequest
     [Description("A file to write to the hosts or a pod instead of running a command. The rollback defaults to 'auto'")]
     public UploadFields? Upload { get; init; }
 
-    [Description($"A file to fetch from one host or pod instead of running a command, or {FileCopy.OutputPath} for the output of a command that "
-        + "reads Kubernetes Secrets or of SQL that ends in COPY ... TO STDOUT. It always needs approval")]
+    [Description($"A file to fetch from one host or pod instead of running a command, or {FileCopy.OutputPath} for the output of a command, "
+        + "or of SQL that ends in COPY ... TO STDOUT. It always needs approval")]
     public FilePlaceFields? Download { get; init; }
 
     [Name(63), Description("The namespace for calls that name none. Unlike 'namespace', it does not limit the command")]

@@ -17,6 +17,9 @@ internal record ChildCommandRequest : CommandFields
     [Description("Additional commands to run afterward in the same run. One approval covers all of them")]
     public ImmutableArray<FollowUpCommandFields> Then { get; init; } = [];
 
+    [Description("The command's standard input. Viewers of the run see only its size and hash")]
+    public PipedInputFields? Stdin { get; init; }
+
     [Description("True gives the preview its own step, before the command. False omits it. By default, a change is previewed without a step")]
     public bool? Diff { get; init; }
 
@@ -70,6 +73,7 @@ internal record ChildCommandRequest : CommandFields
             PausesOnFailure = PauseOnFailure,
             IsHostByHost = HostByHost,
         };
+        if (Stdin is not null) command = CommandRules.AddInput(command, Stdin.ToInput(), hasBlock: Block is not null, errors);
         var runbookId = RunbookIds.Normalize(RunbookId);
         var window = RunFields.ToWindow(StartAt, StartBy, errors);
         CommandRules.CheckRequest(command, hasRunbook: runbookId is not null, hasBlock: Block is not null, hasWindow: window is not null, errors);

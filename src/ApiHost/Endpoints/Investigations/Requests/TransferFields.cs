@@ -103,6 +103,20 @@ internal sealed record LocalFileFields : IApiRequest
     public LocalFiles ToFiles() => new(Id, Size, Sha256);
 }
 
+internal sealed record PipedInputFields : IApiRequest
+{
+    [Required, Hex(UploadedFile.IdLength), Description("The ID of the content in PUT /api/v1/uploads/{id}")]
+    public string Id { get; init; } = "";
+
+    [Required, Range(1, FileCopy.MaxBytes), Description("The size in bytes")]
+    public int Size { get; init; }
+
+    [Required, Hex(64), Description("The SHA-256 hash of the content, in lowercase hex")]
+    public string Sha256 { get; init; } = "";
+
+    public PipedInput ToInput() => new(Id, Size, Sha256);
+}
+
 internal sealed record SqlSecretFields : IApiRequest, IValidatableObject
 {
     [Required, Hex(UploadedFile.IdLength), Description("The ID of the upload in PUT /api/v1/uploads/{id}")]

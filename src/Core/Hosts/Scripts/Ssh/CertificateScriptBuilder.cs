@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Scripts.Ssh;
 
@@ -55,24 +54,19 @@ public static class CertificateScriptBuilder
         .Replace("PATTERN", allowsAnyScript ? "*" : "*\" ${h%% *} \"*", StringComparison.Ordinal)
         .Replace("REFUSAL", RejectionMessage, StringComparison.Ordinal);
 
-    /// <summary>Builds a wrapper that starts a shell and feeds it the script, inserting the input files and secrets at their markers.</summary>
+    /// <summary>Builds a wrapper that starts a shell and feeds it the script, inserting the secrets at their marker.</summary>
     /// <param name="shell">The command that starts the shell.</param>
-    /// <param name="script">The script, including the markers defined in <see cref="RemoteScriptBuilder"/>.</param>
+    /// <param name="script">The script, including the marker defined in <see cref="RemoteScriptBuilder"/>.</param>
     /// <param name="hasPassword">Whether the first line of the shell's input is a password.</param>
     /// <param name="variables">The names of the variables that hold secrets.</param>
-    /// <param name="forwardsInput">Whether the command gets the remaining input. The script always exits before its shell could run that.</param>
-    public static string BuildScript(
-        string shell, string script, bool hasPassword, ImmutableArray<InputFile> files, IEnumerable<string> variables, bool forwardsInput = false)
+    /// <param name="forwardsInput">Whether the script gets the remaining input. It always exits before its shell could run that.</param>
+    public static string BuildScript(string shell, string script, bool hasPassword, IEnumerable<string> variables, bool forwardsInput = false)
     {
         var text = new StringBuilder(ScriptHeader);
         if (hasPassword)
             text.Append("{ cavra_take; echo; } | sed -n 1p\n");
         var (before, after) = SplitAtMarker(script, RemoteScriptBuilder.SecretsMarker);
-        var (start, rest) = SplitAtMarker(before, RemoteScriptBuilder.FilesMarker);
-        AppendPrintCommand(text, start);
-        foreach (var file in files.IsDefault ? [] : files)
-            AppendFileTransfer(text, file);
-        AppendPrintCommand(text, rest);
+        AppendPrintCommand(text, before);
         foreach (var name in variables)
         {
             // Append a dot to the value and strip it later, because `sed` may or may not add a line feed to the last line.
@@ -86,14 +80,6 @@ public static class CertificateScriptBuilder
         AppendPrintCommand(text, after);
         text.Append(forwardsInput ? "cat\n" : "while read -r cavra_size; do :; done\n");
         return text.Append(ScriptFooter.Replace("SHELL", shell, StringComparison.Ordinal)).ToString();
-    }
-
-    private static void AppendFileTransfer(StringBuilder text, InputFile file)
-    {
-        var path = $"\"$cavra_files/{file.Path[(InputFile.Folder.Length + 1)..]}\"";
-        AppendPrintCommand(text, $"mkdir -p \"$cavra_files/{file.Input}\" && base64 -d >{path} <<'.' || cavra_lack\n");
-        text.Append("cavra_take | base64\n");
-        AppendPrintCommand(text, $".\ncase $(sha256sum <{path} || shasum -a 256 <{path}) in {file.Sha256}*) ;; *) cavra_lack ;; esac\n");
     }
 
     private static void AppendPrintCommand(StringBuilder text, string part)

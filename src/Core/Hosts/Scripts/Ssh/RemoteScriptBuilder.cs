@@ -16,9 +16,6 @@ internal static class RemoteScriptBuilder
     /// <summary>The line that the worker replaces with the assignments of the secret variables.</summary>
     public const string SecretsMarker = "#cavra-secrets\n";
 
-    /// <summary>The line that the worker replaces with the commands that create the step's files.</summary>
-    public const string FilesMarker = "#cavra-files\n";
-
     /// <summary>The delay between SIGTERM and SIGKILL, in seconds.</summary>
     private const int KillAfterSeconds = 5;
 
@@ -57,13 +54,15 @@ internal static class RemoteScriptBuilder
     private const string RemoveDirScript = "rm -rf \"$cavra_files\"\n";
 
     /// <summary>Builds the script that runs a command on a host and delimits its output with markers.</summary>
+    /// <param name="receiveFiles">The <see cref="FileReceiveScript"/>, or null if the step has no files.</param>
     /// <param name="become">How to run the command as another user. Null if no switch is needed or the shell already runs as that user.</param>
     /// <param name="folder">The archive of the step's folder, which is one of its files, or null.</param>
     public static string BuildScript(
-        StepCommand command, string workingDirectory, CommandOutputMarkers marks, bool hasFiles = false, PrivilegeEscalation? become = null,
+        StepCommand command, string workingDirectory, CommandOutputMarkers marks, string? receiveFiles = null, PrivilegeEscalation? become = null,
         InputFile? folder = null, bool loadsProfile = false, bool readsInput = false, AdHocShellScript? adHoc = null, string? guardEntry = null,
         string? sudoStart = null, string? hooks = null, string? searchCheck = null)
     {
+        var hasFiles = receiveFiles is not null;
         var changeDirectory = BuildChangeDirectory(workingDirectory, hasFolder: folder is not null);
         var begin = QuoteForShell(marks.Begin.TrimEnd('\n'));
         var script = new StringBuilder("{\n").Append(guardEntry);
@@ -72,7 +71,7 @@ internal static class RemoteScriptBuilder
         script.Append(sudoStart);
         if (hasFiles)
             script.Append(become?.InputFolder is { } named ? $"cavra_files={named}\n{CreateNamedDirScript}" : CreateTempDirScript)
-                .Append(FilesMarker);
+                .Append(receiveFiles);
         if (folder is not null)
             script.Append(BuildUnpackFolder(folder));
         if (become is not null)

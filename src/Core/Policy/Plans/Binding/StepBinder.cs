@@ -181,16 +181,18 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
         return resolved == OnFailure.Pause && request.Intent.EndsOnFailure ? OnFailure.Fail : resolved;
     }
 
-    /// <summary>Returns the input files that the step's command or rollback refers to, plus the step's folder.</summary>
+    /// <summary>Returns the input files that the step's command or rollback refers to, plus the step's folder and standard input.</summary>
     private ImmutableArray<InputFile> CollectInputFiles(RunbookStep step)
     {
-        if (checkedInputs.Files.IsEmpty && step.Folder is null)
+        if (checkedInputs.Files.IsEmpty && step is { Folder: null, Input: null })
             return default;
         var referencedNames = InputTemplateParser.GetReferencedNames(step.Command.Argv.Concat(step.Rollback?.Command.Argv ?? []))
             .ToHashSet(StringComparer.Ordinal);
         ImmutableArray<InputFile> files = [.. checkedInputs.Files.Where(f => referencedNames.Contains(f.Input))];
         if (step.Folder is { Sha256: not null } folder)
             files = files.Add(folder.ToInputFile());
+        if (step.Input is { } input)
+            files = files.Add(input.ToFile());
         return files.IsEmpty ? default : files;
     }
 

@@ -86,6 +86,7 @@ public sealed class SshConnector : StepConnector
             Network = [SshClientConfigBuilder.GetFirstHopEndpoint(host)],
             Files = hops[^1].Files,
             Marks = marks,
+            SentFiles = PipedInput.SelectFiles(call.Step, call.IsRollback),
         };
     }
 
@@ -104,11 +105,12 @@ public sealed class SshConnector : StepConnector
         var command = call.Step.Terminal?.Line is null
             ? ShellCaptureScript.AddSnapshots(call.Command, call.SavedVariables, call.Nonce)
             : call.Command;
+        var files = PipedInput.SelectFiles(call.Step, call.IsRollback);
         var script = (become is { Method: BecomeMethod.Sudo } ? SudoScriptBuilder.CreatePrelude(become) : "") + RemoteScriptBuilder.BuildScript(
             command,
             PromptHooks.GetStartDirectory(call.Step),
             marks,
-            hasFiles: !call.Step.Files.IsDefaultOrEmpty,
+            receiveFiles: FileReceiveScript.Build(files, marks, checksHashes: GetRequiredHost(call).Certificate),
             become: become is { UsesShell: false } ? become : null,
             folder: StepFolder.FindArchive(call.Step),
             loadsProfile: GetRequiredHost(call).LoginProfile,
@@ -121,8 +123,8 @@ public sealed class SshConnector : StepConnector
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
         return GetRequiredHost(call).Certificate
             ? CertificateScriptBuilder.BuildScript(
-                GetShellCommand(call, become), script, become?.HasPassword ?? call.SudoCredential is not null, call.Step.Files, variables,
-                forwardsInput: call.Step.Copy is { Upload: not null })
+                GetShellCommand(call, become), script, become?.HasPassword ?? call.SudoCredential is not null, variables,
+                forwardsInput: !files.IsEmpty || call.Step.Copy is { Upload: not null })
             : script;
     }
 

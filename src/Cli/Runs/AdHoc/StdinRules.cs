@@ -1,16 +1,14 @@
 using System.Collections.Frozen;
 using System.Text.RegularExpressions;
-using System.Text.Unicode;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Cli.Runs.AdHoc;
 
-/// <summary>Embeds piped input in the command text, so that policy evaluates it, approvers see it and the digest covers it.</summary>
-internal static partial class StdinEmbedder
+/// <summary>Decides whether piped input is read and sent with a command.</summary>
+internal static partial class StdinRules
 {
-    private const string Delimiter = "CAVRA_STDIN";
+    private const int MaxGuessableBytes = 1024;
 
     /// <summary>Programs that never read standard input.</summary>
     private static readonly FrozenSet<string> NonReaders = FrozenSet.Create(
@@ -29,25 +27,17 @@ internal static partial class StdinEmbedder
     internal static bool MayReadStdin(string command) => command.AsSpan().ContainsAny("`(<")
         || !CommandSeparatorRegex().Split(command).Where(list => !string.IsNullOrWhiteSpace(list)).All(list => IgnoresInput(list.Split('|')[0]));
 
-    /// <summary>
-    /// Returns a shell command that runs <paramref name="command"/> with the exact bytes of <paramref name="input"/> as its standard input.
-    /// </summary>
-    internal static string EmbedInput(string command, byte[] input)
+    /// <summary>Refuses input that the command cannot get, or must not.</summary>
+    internal static void Check(string? command, byte[] input)
     {
-        var text = Utf8.IsValid(input) ? Encoding.UTF8.GetString(input) : null;
-        if (text is null || text.Any(c => char.IsControl(c) && c is not ('\n' or '\t' or '\r')))
-            throw CreateNotDeliveredError("the data is not text");
-        if (HardcodedSecretFinding.FindSecrets(text).FirstOrDefault() is { } secret)
-            throw CreateNotDeliveredError(
-                $"line {secret.Line} contains a secret, which would be visible to anyone who can view the run", "Save the secret as a credential and use it in a runbook");
+        if (command is null) throw CreateNotDeliveredError("runbook steps cannot read standard input");
         if (command.StartsWith("#!", StringComparison.Ordinal)) throw CreateNotDeliveredError("the command is a script that starts with #!");
-
-        var target = PlainCommandParser.Parse(command) is null ? $"{{\n{command.Trim()}\n}}" : command.Trim();
-        var attached = text.EndsWith('\n') && !NeedsEscapeRegex.IsMatch(text)
-            ? $"{target} <<'{Delimiter}'\n{text}{Delimiter}"
-            : $"printf '%b' '{EscapeForPrintf(text)}' | {target}";
-        return attached.Length <= AdHocCommand.MaxTextLength ? attached : throw CreateNotDeliveredError(
-            $"the data would make the command longer than {AdHocCommand.MaxTextLength} characters");
+        if (input.Length <= MaxGuessableBytes && HardcodedSecretFinding.FindSecrets(Encoding.UTF8.GetString(input)).FirstOrDefault() is { } secret)
+        {
+            throw CreateNotDeliveredError(
+                $"line {secret.Line} contains a secret, which a viewer of the run could guess from the input's hash",
+                "Save the secret as a credential and use it in a runbook");
+        }
     }
 
     /// <summary>Creates the error for standard input that cannot be sent with the command.</summary>
@@ -64,20 +54,6 @@ internal static partial class StdinEmbedder
         var program = Path.GetFileName(path);
         return NonReaders.Contains(program) || (FileReaders.Contains(program) && words.Skip(1).Any(word => word.StartsWith('/')));
     }
-
-    /// <summary>Escapes text for use as a single-quoted argument of <c>printf '%b'</c>.</summary>
-    private static string EscapeForPrintf(string text) => NeedsEscapeRegex
-        .Replace(text.Replace(@"\", @"\\", StringComparison.Ordinal), match => EscapeBytes(match.Value))
-        .Replace("'", EscapeBytes("'"), StringComparison.Ordinal);
-
-    private static string EscapeBytes(string text) =>
-        text == "\r" ? @"\r" : string.Concat(Encoding.UTF8.GetBytes(text).Select(b => @"\0" + Convert.ToString(b, 8).PadLeft(3, '0')));
-
-    /// <summary>
-    /// Matches invisible characters, and the first character of text that would be read as a placeholder, a template or a reserved name.
-    /// </summary>
-    private static BoundedRegex NeedsEscapeRegex => field ??= new(
-        @"[\r\p{Cf}\p{Co}\p{Zl}\p{Zp}]|<(?=[A-Za-z][A-Za-z0-9_-]*>)|\{(?=\{ *[A-Za-z_])|C(?=AVRA_STDIN)|c(?=avra_input_)");
 
     [GeneratedRegex(@"[;&\n]|\|\|", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex CommandSeparatorRegex();

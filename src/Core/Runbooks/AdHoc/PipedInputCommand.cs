@@ -1,0 +1,33 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.AdHoc;
+
+/// <summary>Describes piped input as a redirection from a file of the step, so that policy, previews and undo apply as usual.</summary>
+public static class PipedInputCommand
+{
+    private const string Redirection = " <" + PipedInput.Path;
+    private const string GroupStart = "{\n";
+    private const string GroupEnd = "\n}";
+
+    public static AdHocCommand AddInput(AdHocCommand command, PipedInput input)
+    {
+        var text = command.Text.Trim();
+        var target = IsSimpleCommand(text) ? text : GroupStart + text + GroupEnd;
+        return command with { Text = target + Redirection, Input = input };
+    }
+
+    /// <summary>Returns the command as it was typed, with a short note about its input.</summary>
+    internal static string FormatTitle(string text)
+    {
+        if (!text.EndsWith(Redirection, StringComparison.Ordinal))
+            return text;
+        var target = text[..^Redirection.Length];
+        var isGroup = target.StartsWith(GroupStart, StringComparison.Ordinal) && target.EndsWith(GroupEnd, StringComparison.Ordinal);
+        return $"{(isGroup ? target[GroupStart.Length..^GroupEnd.Length] : target)} < stdin";
+    }
+
+    /// <summary>A preview can calculate what such a command writes, which it cannot for a group.</summary>
+    private static bool IsSimpleCommand(string text) => PlainCommandParser.Parse(text) is not null
+        || (!text.AsSpan().ContainsAny(";&|\n#(){}<`\\") && new TypedLine(text).Calls.Count == 1);
+}
