@@ -84,6 +84,18 @@ public sealed class DoCommandStreamTests
         cli.Error.ShouldMention("run 7 paused");
     }
 
+    [Fact]
+    public async Task Do_ShortInputWithASecret_FailsWithoutRequest()
+    {
+        await using var api = await StartApiAsync("");
+        using var cli = new CliTestHarness(api) { PipedInput = new MemoryStream("password=Xk29fjq0Lm3zPw81\n"u8.ToArray()) };
+
+        (await cli.RunAsync("do", "--run", "3", "--", "tee", "app.conf")).ShouldBe(ExitCodes.Usage);
+
+        cli.Error.ShouldMention("stdin_not_delivered ... secret");
+        api.Requests.ShouldBeEmpty();
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
 using Cavra.Actors.Hosts.Calls;
 using Cavra.Actors.Hosts.Scripts.Ssh;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -99,6 +100,25 @@ public sealed class RemoteScriptBuilderTests
         lines[1].ShouldBe("hello");
         lines[2].ShouldStartWith("/tmp/cavra.");
         File.Exists(lines[2]).ShouldBeFalse();
+    }
+
+    [Theory]
+    [InlineData("hell", false)]
+    [InlineData("other", true)]
+    public void BuildScript_FileEndsEarlyOrHasAnotherHash_RunsNothing(string sent, bool checksHashes)
+    {
+        using var shell = StartShell();
+        var file = new InputFile("conf", "a.conf", 5, Convert.ToHexStringLower(SHA256.HashData("hello"u8)));
+        var receive = FileReceiveScript.Build([file], Markers, checksHashes);
+        shell.StandardInput.Write(RemoteScriptBuilder.BuildScript(new StepCommand { Argv = ["true"] }, "/work", Markers, receive));
+        shell.StandardInput.Flush();
+        shell.StandardOutput.ReadLine().ShouldBe(Markers.FileRequest);
+
+        shell.StandardInput.Write(sent);
+        shell.StandardInput.Close();
+
+        shell.StandardOutput.ReadToEnd().ShouldBeEmpty();
+        shell.StandardError.ReadToEnd().ShouldContain("input files");
     }
 
     /// <summary>When the connection drops or the step is stopped, the processes on the host must be terminated too.</summary>
