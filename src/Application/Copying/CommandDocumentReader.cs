@@ -97,7 +97,7 @@ public sealed class CommandDocumentReader(FileCopyService copies, IInputFileStor
 
     private async Task<List<CommandDocument>> ReadFolderAsync(SessionView run, StepView step, InputFile file, CancellationToken cancellationToken)
     {
-        // The request already says that nothing of a large folder is shown.
+        // The request already has a warning about a large folder.
         if (file.Size > InputFile.MaxBytes || await files.LoadContentAsync(run.TenantId, file.Sha256, cancellationToken) is not { } archive)
             return [];
         var folder = new FolderContent(archive);

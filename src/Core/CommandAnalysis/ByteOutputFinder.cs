@@ -1,6 +1,6 @@
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>What a command writes to standard output.</summary>
+/// <summary>The form of a command's standard output.</summary>
 public enum OutputForm
 {
     /// <summary>Text, as far as Cavra knows.</summary>

@@ -19,7 +19,7 @@ public enum DocumentUse
 /// <summary>Finds the words of a typed command that can name a file, and tells documents from the values of secret options.</summary>
 public static class NamedDocumentFinder
 {
-    /// <summary>The words that say what a call is about: the program and its first subcommands.</summary>
+    /// <summary>The number of words that identify a call: the program and its first subcommands.</summary>
     private const int SubjectWordCount = 4;
 
     private static readonly string[] SecretOptions =
