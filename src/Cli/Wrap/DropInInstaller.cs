@@ -14,7 +14,7 @@ namespace Cavra.Actors.Cli.Wrap;
 /// </summary>
 internal static class DropInInstaller
 {
-    internal static readonly string[] Names = ["ssh", "scp", "kubectl", "helm", "sftp", "rsync", "psql", "mysql", "mariadb"];
+    internal static readonly string[] Names = [.. DropIns.All.Select(program => program.Name)];
 
     /// <summary>Returns the directory of the programs, and the environment variables that select them.</summary>
     [UnsupportedOSPlatform("windows")]

@@ -1,9 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Cli.Wrap.Kube;
 using Cavra.Actors.Cli.Wrap.Processes;
-using Cavra.Actors.Cli.Wrap.Ssh;
 using Cavra.Actors.Cli.Wrap.State;
 
 namespace Cavra.Actors.Cli.Wrap.Calls;
@@ -24,7 +22,7 @@ internal sealed class DropInCall(CliContext console, string program, string[] ar
         string? script = null;
         try
         {
-            if (IsOffline())
+            if (DropIns.Find(program).IsOffline(arguments))
                 throw RealPrograms.Execute(console, program, arguments);
             var settings = _folder.FindSettings()
                 ?? throw new CliFailureException($"nothing was sent, because `cavra wrap` has ended, or {WrapFolder.Variable} was not passed on.");
@@ -50,14 +48,6 @@ internal sealed class DropInCall(CliContext console, string program, string[] ar
 
     private static string AdaptAdvice(string message) => message.Replace("add --no-stdin", "add </dev/null", StringComparison.Ordinal);
 
-    private bool IsOffline() => program switch
-    {
-        "ssh" => SshDropIn.IsOffline(arguments),
-        "kubectl" or "helm" => KubeArguments.IsOffline(program, arguments),
-        "rsync" => !arguments.Any(word => !word.StartsWith('-') && word.Split('/')[0].Contains(':', StringComparison.Ordinal)),
-        _ => arguments is ["--version" or "--help"],
-    };
-
     private void StopScript(string script, Exception error)
     {
         var cause = error is NoResultException { Cause: var stated } ? stated : $"a call of {program} was refused or had no result";
@@ -82,7 +72,7 @@ internal sealed class DropInCall(CliContext console, string program, string[] ar
         client.VersionCheck.Enable(console);
         var api = new ApiCommandContext(silent, client, new(silent, isJson: false), new Command(program).Parse([]), stop.Token);
         var context = new CallContext(console, api, _folder, settings, script);
-        var call = await TranslateAsync(context);
+        var call = await DropIns.Find(program).TranslateAsync(context, arguments);
         return await new CallRunner(context, call, ancestry).RunAsync();
     }
 
@@ -95,17 +85,6 @@ internal sealed class DropInCall(CliContext console, string program, string[] ar
             ?? throw new CliFailureException("CAVRA_TOKEN is not set, so nothing was sent. Let the agent or script pass it on to its commands.");
         return new(new Uri(settings.Api), token) { TokenOrigin = "CAVRA_TOKEN", CaPem = settings.CaPem };
     }
-
-    private Task<WrappedCall> TranslateAsync(CallContext context) => program switch
-    {
-        "ssh" => SshDropIn.TranslateAsync(context, arguments),
-        "scp" => ScpDropIn.TranslateAsync(context, arguments),
-        "kubectl" or "helm" => KubeDropIn.TranslateAsync(context, program, arguments),
-        "rsync" or "sftp" => throw new CliFailureException(
-            $"this program cannot work through Cavra, so nothing was sent. Copy single files with scp, or with: {CliExecutable.Name} cp FILE HOST:PATH"),
-        _ => throw new CliFailureException(
-            $"this program cannot work through Cavra, so nothing was sent. Use: {CliExecutable.Name} sql DATABASE 'SQL'"),
-    };
 }
 
 /// <summary>A call has a run, but not the program's result.</summary>

@@ -1,0 +1,46 @@
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Cli.Wrap.Calls;
+using Cavra.Actors.Cli.Wrap.Kube;
+using Cavra.Actors.Cli.Wrap.Ssh;
+
+namespace Cavra.Actors.Cli.Wrap;
+
+/// <summary>A program that <c>cavra wrap</c> replaces.</summary>
+/// <param name="TranslateAsync">Turns the program's arguments into a request.</param>
+internal sealed record DropIn(string Name, Func<CallContext, string[], Task<WrappedCall>> TranslateAsync)
+{
+    /// <summary>Tells whether the arguments reach no target, so that the real program can have them.</summary>
+    internal Func<string[], bool> IsOffline { get; init; } = words => words is ["--version" or "--help"];
+}
+
+/// <summary>The programs that every wrapper replaces.</summary>
+internal static class DropIns
+{
+    internal static readonly DropIn[] All =
+    [
+        new("ssh", SshDropIn.TranslateAsync) { IsOffline = SshDropIn.IsOffline },
+        new("scp", ScpDropIn.TranslateAsync),
+        new("sftp", RefuseCopy),
+        new("rsync", RefuseCopy) { IsOffline = words => !words.Any(IsRemotePath) },
+
+        new("psql", RefuseSql),
+        new("mysql", RefuseSql),
+        new("mariadb", RefuseSql),
+
+        ForCluster("kubectl"),
+        ForCluster("helm"),
+    ];
+
+    internal static DropIn Find(string name) => All.Single(program => program.Name == name);
+
+    private static DropIn ForCluster(string name) =>
+        new(name, (context, words) => KubeDropIn.TranslateAsync(context, name, words)) { IsOffline = words => KubeArguments.IsOffline(name, words) };
+
+    private static bool IsRemotePath(string word) => !word.StartsWith('-') && word.Split('/')[0].Contains(':', StringComparison.Ordinal);
+
+    private static Task<WrappedCall> RefuseCopy(CallContext context, string[] words) => throw new CliFailureException(
+        $"this program cannot work through Cavra, so nothing was sent. Copy single files with scp, or with: {CliExecutable.Name} cp FILE HOST:PATH");
+
+    private static Task<WrappedCall> RefuseSql(CallContext context, string[] words) => throw new CliFailureException(
+        $"this program cannot work through Cavra, so nothing was sent. Use: {CliExecutable.Name} sql DATABASE 'SQL'");
+}
