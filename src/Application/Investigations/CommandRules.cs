@@ -69,13 +69,13 @@ public static class CommandRules
         FileCopyRules.CheckCombination(command, hasBlock, errors);
     }
 
-    /// <summary>Marks the commands to run as ssh or kubectl would run them.</summary>
+    /// <summary>Marks the commands to run as ssh, kubectl or psql would run them.</summary>
     /// <param name="isTyped">Whether the request names neither a runbook nor a notebook's block.</param>
     public static AdHocCommand Wrap(AdHocCommand command, bool isTyped, FieldErrors errors)
     {
         if (!isTyped || command.PausesOnFailure || !command.GetAllCommands().All(IsPlain))
             errors.Fail("wrapped",
-                "requires 'hosts' or 'cluster', and cannot be combined with 'runbook_id', 'block', 'shell', 'rollback' or 'pause_on_failure'");
+                "requires 'hosts', 'cluster' or 'database', and cannot be combined with 'runbook_id', 'block', 'shell', 'rollback' or 'pause_on_failure'");
         return command with { IsWrapped = true, Then = [.. command.Then.Select(next => next with { IsWrapped = true })] };
     }
 
@@ -96,6 +96,6 @@ public static class CommandRules
         if (command.Shell is not null) errors.Fail("shell", "cannot be combined with 'block'");
     }
 
-    private static bool IsPlain(AdHocCommand command) => command is { Shell: null, Database: null }
-        && (command.Rollback is null || command.IsRollbackDefault) && (command.Cluster is not null || !command.Hosts.IsEmpty);
+    private static bool IsPlain(AdHocCommand command) => command.Shell is null && (command.Rollback is null || command.IsRollbackDefault)
+        && (command.Cluster is not null || command.Database is not null || !command.Hosts.IsEmpty);
 }

@@ -155,6 +155,7 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
         {
             Columns = new(outputs.Select(output => output.Column).OfType<string>()),
             Secrets = secrets,
+            IsWrapped = database.IsWrapped,
         };
         StepExecutionResult result;
         try

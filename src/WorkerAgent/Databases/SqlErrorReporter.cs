@@ -47,6 +47,7 @@ internal static class SqlErrorReporter
         if (error is SqlSecretException)
             return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ValueMissing, Detail = error.Message };
         results.FailedStatement ??= error.Data[StatementKey] as int?;
+        results.ErrorCode ??= DatabaseDrivers.DescribeError(error)?.Code;
         results.AddMessage("ERROR:  " + GetMessage(error));
         if (error is not DbException { SqlState: not null } refusal)
             return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ConnectionLost, Detail = "the connection to the database failed" };

@@ -21,6 +21,7 @@ internal static class SqlQueryRunner
                 {
                     await runner.Adapter.StartReadAsync(cancellationToken);
                     output.Append(await runner.RunAsync(statement, cancellationToken)).Append('\n');
+                    context.Results.EndStatement(runner.RowCount);
                     if (runner.IsAbandoned && session.IsOpen)
                         await runner.Adapter.RecoverReadAsync(runner.Current, cancellationToken);
                 }

@@ -17,8 +17,10 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
     private readonly List<SqlResultTable> _tables = [];
     private readonly List<string?[]> _rows = [];
     private readonly Queue<string> _messages = [];
+    private readonly List<SqlStatementSummary> _statements = [];
     private readonly Lock _messageLock = new();
     private SqlResultTable? _table;
+    private int _tableCount;
     private int _omittedMessages;
     private int _savedPages;
     private int _pageRows;
@@ -28,6 +30,12 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
 
     /// <inheritdoc cref="SqlResultPage.FailedStatement"/>
     internal int? FailedStatement { get; set; }
+
+    /// <inheritdoc cref="SqlResultPage.ErrorCode"/>
+    internal string? ErrorCode { get; set; }
+
+    /// <inheritdoc cref="PlannedDatabase.IsWrapped"/>
+    internal bool IsWrapped { get; init; }
 
     /// <summary>The number of messages so far, including those that were dropped.</summary>
     internal int MessageCount { get; private set; }
@@ -40,6 +48,7 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
     internal void StartTable(string? title, IEnumerable<SqlResultColumn> columns, SqlRowChange? change = null, bool isSummary = false)
     {
         EndTable();
+        _tableCount++;
         _table = new(title, [.. columns], [], Continues: false, Truncated: false) { Change = change, IsSummary = isSummary };
         Columns.StartTable(change is null && !isSummary ? _table.Columns : []);
     }
@@ -73,6 +82,13 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
         return true;
     }
 
+    /// <param name="rowCount">The server's count, if it reports one.</param>
+    internal void EndStatement(long? rowCount)
+    {
+        if (IsWrapped)
+            _statements.Add(new(rowCount, _tableCount, MessageCount));
+    }
+
     internal void MarkTruncated()
     {
         _table = _table! with { Truncated = true };
@@ -103,8 +119,9 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
     }
 
     /// <summary>Saves the last page, unless the database returned nothing.</summary>
-    internal Task CompleteAsync() =>
-        _table is null && _messages.Count == 0 && FailedStatement is null ? Task.CompletedTask : SavePageAsync(hasMore: false);
+    internal Task CompleteAsync() => _table is null && _messages.Count == 0 && _statements.Count == 0 && FailedStatement is null
+        ? Task.CompletedTask
+        : SavePageAsync(hasMore: false);
 
     private static string Shorten(string text, int maxLength) =>
         text.Length <= maxLength ? text : text[..(char.IsHighSurrogate(text[maxLength - 1]) ? maxLength - 1 : maxLength)] + "...";
@@ -126,6 +143,8 @@ internal sealed class SqlResultWriter(Func<SqlResultPage, Task> savePage)
         {
             FailedStatement = FailedStatement,
             OmittedMessages = hasMore ? 0 : _omittedMessages,
+            Statements = hasMore || !IsWrapped ? default : [.. _statements],
+            ErrorCode = IsWrapped ? ErrorCode : null,
         };
         _tables.Clear();
         _pageRows = _pageLength = 0;

@@ -44,6 +44,7 @@ internal sealed class SqlScriptRunner(DatabaseStepContext context, SqlSession se
     async Task ISqlCaller.RunAsync(int index, CancellationToken cancellationToken)
     {
         _output.Append(await _adapter.RunAsync(index, SendAsync, cancellationToken)).Append('\n');
+        context.Results.EndStatement(_runner.RowCount);
 
         Task<string> SendAsync() => SqlErrorReporter.TrackAsync(index, _runner.RunAsync(context.Statements[index], cancellationToken));
     }

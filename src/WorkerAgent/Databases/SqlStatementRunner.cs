@@ -17,7 +17,6 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
 
     private readonly PlannedDatabase _database = context.Database;
     private readonly SqlResultWriter _results = context.Results;
-    private readonly StatementSender _sender = new(CommandBehavior.SequentialAccess);
 
     internal StatementAdapter Adapter { get; } = context.Driver.CreateStatementAdapter(context, session);
 
@@ -25,6 +24,9 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
 
     /// <summary>The statement that was sent last.</summary>
     internal SqlStatement Current { get; private set; } = new("", []);
+
+    /// <summary>The server's count for that statement, or null if it reports none.</summary>
+    internal long? RowCount { get; private set; }
 
     /// <summary>Whether that statement was canceled because its result was too large.</summary>
     internal bool IsAbandoned { get; private set; }
@@ -71,7 +73,8 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
         await using var command = session.CreateCommand(Current);
         await Adapter.PrepareAsync(command, cancellationToken);
         var summary = "done";
-        if (await _sender.SendAsync(command, CopyAsync, cancellationToken) is not { } changed)
+        var sender = new StatementSender(CommandBehavior.SequentialAccess) { OnCompleted = reader => RowCount = Adapter.CountRows(reader) };
+        if (await sender.SendAsync(command, CopyAsync, cancellationToken) is not { } changed)
         {
             IsAbandoned = true;
             return summary;
@@ -97,11 +100,12 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
     private async Task<(int Count, bool IsCut)> CopyRowsAsync(DbDataReader reader, CancellationToken cancellationToken)
     {
         var kinds = Enumerable.Range(0, reader.FieldCount).Select(column => session.GetColumnKind(reader, column)).ToArray();
-        _results.StartTable(null, kinds.Select((kind, column) => new SqlResultColumn(reader.GetName(column), kind.ToWireName())));
+        var format = session.CreateClientFormat(reader);
+        _results.StartTable(null, format?.Columns ?? kinds.Select((kind, column) => new SqlResultColumn(reader.GetName(column), kind.ToWireName())));
         var count = 0;
         for (; await reader.ReadAsync(cancellationToken); count++)
         {
-            if (count < _database.MaxResultRows && await _results.TryAddRowAsync(await ReadRowAsync(reader, kinds, cancellationToken)))
+            if (count < _database.MaxResultRows && await _results.TryAddRowAsync(await ReadRowAsync(reader, kinds, format, cancellationToken)))
                 continue;
             _results.MarkTruncated();
             return (count, true);
@@ -110,7 +114,7 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
         return (count, false);
     }
 
-    private async ValueTask<string?[]> ReadRowAsync(DbDataReader reader, ColumnKind[] kinds, CancellationToken cancellationToken)
+    private async ValueTask<string?[]> ReadRowAsync(DbDataReader reader, ColumnKind[] kinds, IClientFormat? format, CancellationToken cancellationToken)
     {
         var row = new string?[kinds.Length];
         var remaining = SqlResultWriter.MaxPageLength;
@@ -120,7 +124,7 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
                 continue;
             var text = Adapter.OpenValue(reader, column, kinds[column]) is { } stream
                 ? await ReadTextAsync(stream, Math.Max(remaining, SqlResultWriter.MaxPageLength / row.Length), cancellationToken)
-                : session.FormatValue(reader, column, kinds[column]);
+                : format?.FormatValue(column) ?? session.FormatValue(reader, column, kinds[column]);
             row[column] = kinds[column] == ColumnKind.Boolean ? text.ToLowerInvariant() : text;
             remaining -= text.Length;
         }

@@ -10,6 +10,9 @@ internal sealed class StatementSender(CommandBehavior behavior)
     /// <summary>Whether the server has started to answer the last statement.</summary>
     internal bool HasResponse { get; private set; }
 
+    /// <summary>Gets the reader after a statement has run to its end.</summary>
+    internal Action<DbDataReader>? OnCompleted { get; init; }
+
     /// <summary>Stops the query on the server. Closing the reader alone would receive all remaining rows.</summary>
     internal static async Task AbandonAsync(DbCommand command, DbDataReader reader)
     {
@@ -41,6 +44,7 @@ internal sealed class StatementSender(CommandBehavior behavior)
                 return null;
             }
             while (await reader.NextResultAsync(cancellationToken));
+            OnCompleted?.Invoke(reader);
             return reader.RecordsAffected;
         }
         catch (Exception error) when (error is OperationCanceledException or OrchestratorClientException)

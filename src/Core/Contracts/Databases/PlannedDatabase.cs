@@ -97,6 +97,10 @@ public sealed record PlannedDatabase : IPlannedTarget
     [Id(902), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool CanCommitBatches { get; init; }
 
+    /// <summary>Whether the result must have everything that the engine's own client prints. Default: false.</summary>
+    [Id(1160), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsWrapped { get; init; }
+
     [JsonIgnore] public string Kind => TargetKindNames.Database;
 
     public StepTarget ToStepTarget() => new(Kind, Name, Labels, () => this);

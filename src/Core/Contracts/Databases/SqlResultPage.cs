@@ -20,9 +20,23 @@ public sealed record SqlResultPage(int Page, bool HasMore, ImmutableArray<SqlRes
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int OmittedMessages { get; init; }
 
+    /// <summary>On the last page of a wrapped command, the statements that have succeeded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ImmutableArray<SqlStatementSummary> Statements { get; init; }
+
+    /// <summary>For a wrapped command, the server's codes for its error, such as <c>1146 (42S02)</c> in MySQL.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ErrorCode { get; init; }
+
     /// <summary>Omits the values.</summary>
     public override string ToString() => $"{nameof(SqlResultPage)} {Page}";
 }
+
+/// <summary>What one statement has added to a result.</summary>
+/// <param name="RowCount">The server's count of rows, or null if it reports none.</param>
+/// <param name="TableEnd">The number of tables up to the statement's end. One that spans several pages counts once.</param>
+/// <param name="MessageEnd">The number of messages up to the statement's end, including those that were dropped.</param>
+public sealed record SqlStatementSummary(long? RowCount, int TableEnd, int MessageEnd);
 
 /// <summary>Rows with the same columns.</summary>
 /// <param name="Title">What the rows are. Null for the result of a query.</param>
@@ -52,4 +66,9 @@ public sealed record SqlRowChange(string Table, string Action, int Count, bool B
 /// <summary>A column of a result.</summary>
 /// <param name="Name">The column's name.</param>
 /// <param name="Type"><c>text</c>, <c>number</c>, <c>boolean</c> or <c>binary</c>.</param>
-public sealed record SqlResultColumn(string Name, string Type);
+public sealed record SqlResultColumn(string Name, string Type)
+{
+    /// <summary>For a wrapped command in MySQL, whether the column can be NULL, which widens it in the client's tables.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsNullable { get; init; }
+}

@@ -19,6 +19,9 @@ internal sealed record SqlError(SqlErrorKind Kind, string Message)
     /// <summary>Whether the message is known to quote only the statement or names.</summary>
     internal bool HasNoValues { get; init; }
 
+    /// <summary>The codes that the engine's client prints with the message, or null.</summary>
+    internal string? Code { get; init; }
+
     /// <summary>Further lines about the error, which can quote values.</summary>
     internal ImmutableArray<string> Details { get; init; } = [];
 

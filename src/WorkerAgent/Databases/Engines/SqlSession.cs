@@ -145,6 +145,9 @@ internal abstract class SqlSession(DbConnection connection, SqlEngine engine) : 
     /// <summary>Returns a non-null value in the server's text format. Booleans are <c>True</c> or <c>False</c>.</summary>
     internal abstract string FormatValue(DbDataReader reader, int column, ColumnKind kind);
 
+    /// <summary>Returns null unless the step is wrapped, and the engine's client prints other text than <see cref="FormatValue"/>.</summary>
+    internal virtual IClientFormat? CreateClientFormat(DbDataReader reader) => null;
+
     protected abstract Task<SqlRollbackResult> VerifyRollbackAsync(DbException? serverError, CancellationToken cancellationToken);
 
     /// <summary>Sets the session's statement timeout and subscribes to server notices.</summary>

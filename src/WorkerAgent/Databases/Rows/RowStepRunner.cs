@@ -1,4 +1,3 @@
-using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
@@ -85,14 +84,14 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
     private static bool IsOptionalPreview(StepExecution step) =>
         step is { IsPreview: false, Planned: { IsDryRun: true, Undo: null } } && UnsavedRowRunner.CanSkipRows(UnsavedRowRunner.FindChange(step));
 
-    /// <summary>Returns whether the step returns rows of a change, or has outputs or an expectation that were written for plain SQL.</summary>
+    /// <summary>Returns whether the step is wrapped, returns rows of a change, or has outputs or an expectation for plain SQL.</summary>
     private static bool NeedsStatementResults(DatabaseStepContext context)
     {
         var step = context.Invocation.Step;
         if (step is not { IsRollback: false, Planned: { IsDryRun: false, Undo: null } planned })
             return false;
         var readsOutput = !planned.Outputs.IsDefaultOrEmpty || step.Expect.StdoutMatches is not null;
-        if (readsOutput && !planned.CapturesRows)
+        if (context.Database.IsWrapped || (readsOutput && !planned.CapturesRows))
             return true;
         return SqlStatementAnalyzer.ListWords(step.Command.Argv[0], context.Engine).Contains("returning");
     }
@@ -230,7 +229,12 @@ internal sealed class RowStepRunner(DatabaseStepContext context, IRowSession ses
     {
         try
         {
-            await _reporter.WriteQueryResultsAsync(session.StatementResults.Select(result => result.Table).OfType<SqlResultTable>());
+            foreach (var result in session.StatementResults)
+            {
+                await _reporter.WriteQueryResultsAsync(result.Table is { } table ? [table] : []);
+                context.Results.EndStatement(result.ChangedRows);
+            }
+
             if (await _reporter.TryWriteRowsAsync(saved.Changes, []))
                 await _reporter.WriteQueryResultsAsync(session.QueryResults);
         }

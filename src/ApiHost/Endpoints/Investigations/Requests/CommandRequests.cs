@@ -46,7 +46,7 @@ internal record ChildCommandRequest : CommandFields
     [Description("The latest start, up to a day after start_at (default: one hour after it)")]
     public DateTimeOffset? StartBy { get; init; }
 
-    [Description("Run the commands as ssh or kubectl would: without 'set -eu', and without a rollback after an exit code")]
+    [Description("Run the commands as ssh, kubectl or psql would: without 'set -eu', and without a rollback after an exit code")]
     public bool Wrapped { get; init; }
 
     [MaxLength(RunFields.MaxInputs), Description("Runbook input values, keyed by name")]

@@ -17,6 +17,8 @@ internal static class WrappedCommandRule
             var changed = step.Guard is { } guard
                 ? step with { Guard = guard with { IgnoresExitCode = true } }
                 : step with { OnFailure = OnFailure.Fail, RequiresRollback = false };
+            if (step.Database is { } database)
+                changed = changed with { Database = database with { IsWrapped = true } };
             steps[step.Number - 1] = (changed, steps[step.Number - 1].Step);
         }
     }

@@ -14,7 +14,7 @@ internal sealed class MySqlConnectionFactory(StepExecution step, DatabaseLogin l
     : DatabaseConnectionFactory(step, login, route)
 {
     internal override async Task<SqlSession> OpenSessionAsync(Action<string> writeNotice, CancellationToken cancellationToken) =>
-        await ConnectAsync(writeNotice, countsOnlyChanges: false, cancellationToken);
+        await ConnectAsync(writeNotice, countsOnlyChanges: Database.IsWrapped, cancellationToken);
 
     internal override IRowSession CreateRowSession(RowSessionOptions options, TimeProvider time, CancellationToken cancellationToken) =>
         new MySqlRowSession(token => ConnectAsync(_ => { }, countsOnlyChanges: true, token), time, cancellationToken)
@@ -27,7 +27,7 @@ internal sealed class MySqlConnectionFactory(StepExecution step, DatabaseLogin l
     /// <param name="countsOnlyChanges">Whether row counts omit the rows that a statement has left as they were.</param>
     private async Task<MySqlSession> ConnectAsync(Action<string> writeNotice, bool countsOnlyChanges, CancellationToken cancellationToken)
     {
-        var session = new MySqlSession(Request, CreateConnection(countsOnlyChanges)) { WriteNotice = writeNotice };
+        var session = new MySqlSession(Request, CreateConnection(countsOnlyChanges)) { WriteNotice = writeNotice, IsWrapped = Database.IsWrapped };
         await OpenAsync(session, () => session.OpenAsync(Step.Timeout, cancellationToken));
         await CheckSqlModeAsync(session, cancellationToken);
         return session;

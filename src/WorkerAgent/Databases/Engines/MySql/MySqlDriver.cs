@@ -48,6 +48,7 @@ internal sealed class MySqlDriver : DatabaseDriver
         var kind = Classify(refusal.Number);
         return new(kind, error.GetBaseException().Message)
         {
+            Code = FormattableString.Invariant($"{refusal.Number} ({refusal.SqlState})"),
             HasNoValues = refusal.Number is 1052 or 1054 or 1064 or 1142 or 1143 or 1146,
             Obstacle = kind switch
             {

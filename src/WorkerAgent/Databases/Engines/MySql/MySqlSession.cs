@@ -23,6 +23,9 @@ internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connect
     /// </summary>
     private bool _hasPrintedWarnings;
 
+    /// <summary>Whether counts and values must be those that the mysql client gets.</summary>
+    internal bool IsWrapped { get; init; }
+
     private MySqlConnection TypedConnection => (MySqlConnection)Connection;
 
     /// <inheritdoc/>
@@ -113,6 +116,10 @@ internal sealed class MySqlSession(SqlStepRequest call, MySqlConnection? connect
             var other => other.ToString() ?? "",
         };
     }
+
+    /// <inheritdoc/>
+    internal override IClientFormat? CreateClientFormat(DbDataReader reader) =>
+        IsWrapped ? new MySqlClientFormat(this, (MySqlDataReader)reader) : null;
 
     protected override async Task ConfigureSessionAsync(TimeSpan? statementTimeout, CancellationToken cancellationToken)
     {

@@ -16,8 +16,18 @@ internal sealed class PostgresStatementAdapter(DatabaseStepContext context, Post
 
     internal override OwnTimeouts Timeouts { get; } = new PostgresTimeouts(session, context.Results.AddMessage);
 
-    internal override Task LimitTransactionAsync(CancellationToken cancellationToken) =>
-        PostgresTimeouts.SetAsync(session, "LOCAL", SqlStatementRunner.LockTimeout, context.Invocation.Step.Timeout, cancellationToken);
+    internal override async Task LimitTransactionAsync(CancellationToken cancellationToken)
+    {
+        await PostgresTimeouts.SetAsync(session, "LOCAL", SqlStatementRunner.LockTimeout, context.Invocation.Step.Timeout, cancellationToken);
+        if (context.Database.IsWrapped)
+            await session.ExecuteAsync("SET LOCAL DateStyle TO DEFAULT", cancellationToken);
+    }
+
+    /// <summary>The server counts the rows of <c>CREATE TABLE AS</c> like those of a query, which the driver reports only per statement.</summary>
+#pragma warning disable CS0618 // Its replacement exists only for batches.
+    internal override long? CountRows(DbDataReader reader) =>
+        ((NpgsqlDataReader)reader).Statements is [{ StatementType: StatementType.Select } query] ? (long)query.Rows : base.CountRows(reader);
+#pragma warning restore CS0618
 
     internal override Task<SqlStatement> CompleteAsync(SqlStatement statement, CancellationToken cancellationToken) =>
         PostgresStatementInspector.ApplyTypesAsync(session, statement, cancellationToken);

@@ -21,6 +21,8 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
 
     internal bool IsMariaDb { get; private set; }
 
+    internal bool IsWrapped => session.IsWrapped;
+
     /// <summary>The session's default database.</summary>
     internal string Schema { get; private set; } = "";
 
@@ -58,7 +60,8 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
         await using var command = await PrepareAsync(query);
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         var kinds = Enumerable.Range(0, reader.FieldCount).Select(column => session.GetColumnKind(reader, column)).ToList();
-        var columns = kinds.Select((kind, column) => new SqlResultColumn(reader.GetName(column), kind.ToWireName())).ToList();
+        var format = session.CreateClientFormat(reader);
+        var columns = format?.Columns ?? [.. kinds.Select((kind, column) => new SqlResultColumn(reader.GetName(column), kind.ToWireName()))];
         var rows = new List<string?[]>();
         var length = 0L;
         var isCut = false;
@@ -68,7 +71,7 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
             if (isCut)
                 continue;
 
-            string?[] row = [.. kinds.Select((kind, column) => reader.IsDBNull(column) ? null : session.FormatValue(reader, column, kind))];
+            string?[] row = [.. kinds.Select((kind, column) => reader.IsDBNull(column) ? null : FormatValue(column, kind))];
             length += row.Sum(value => (long)(value?.Length ?? 0));
             isCut = length > maxLength;
             if (!isCut)
@@ -76,6 +79,8 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
         }
 
         return new(null, [.. columns], [.. rows], Continues: false, isCut);
+
+        string FormatValue(int column, ColumnKind kind) => format?.FormatValue(column) ?? session.FormatValue(reader, column, kind);
     }
 
     internal async Task<(long Now, long ZoneOffset)> ReadClockAsync()

@@ -64,7 +64,8 @@ internal sealed class MySqlScriptRunner(MySqlRowConnection connection, MySqlCata
                 StatementResults.Add(new(Table: await connection.QueryTableAsync(statement, MaxResultRows!.Value, RowLimits.MaxBytes)));
                 break;
             case MySqlPartKind.RowCount:
-                StatementResults.Add(new(Table: CreateCountTable(null, part.Name!, _captures[index - 1].MatchedRows ?? 0)));
+                var count = connection.IsWrapped ? _captures[index - 1].AffectedRows : _captures[index - 1].MatchedRows;
+                StatementResults.Add(new(Table: CreateCountTable(null, part.Name!, count ?? 0)));
                 break;
             default:
                 await ExecutePartAsync(index, statement, part);
