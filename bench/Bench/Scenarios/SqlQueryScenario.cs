@@ -5,13 +5,15 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// The <c>sql</c> scenario: alternates <c>cavra sql</c> with a fresh <c>psql -c</c>, which both log in with a password over TCP. Then it
-/// compares the peak memory after results of very different sizes.
+/// The <c>sql</c> scenario: alternates <c>cavra sql</c> with a fresh <c>psql -c</c>, which both log in with a password over TCP, and times
+/// the same <c>psql</c> under <c>cavra wrap</c>. Then it compares the peak memory after results of very different sizes.
 /// </summary>
 internal sealed class SqlQueryScenario : IScenario
 {
     private const int Iterations = 30;
     private const double MaxRatio = 3;
+    private const int WrappedCount = 200;
+    private const double MaxWrappedRatio = 1;
     private const double MaxMemoryRatio = 1.25;
     private const string Query = "SELECT * FROM orders WHERE id = 42";
 
@@ -27,6 +29,7 @@ internal sealed class SqlQueryScenario : IScenario
             await RunDemoAsync(installation);
             var psql = await CreatePsqlCommandAsync(installation, Query, cancellationToken);
             await CompareTimesAsync(context, CreateCommand("sql", "shop", Query), psql, cancellationToken);
+            await CompareWrappedAsync(context, CreateCommand("wrap", "--", "sh"), psql, cancellationToken);
             await RepeatedCommandScenario.RunProgramAsync(CreateCommand("db", "edit", "shop", "--max-result-rows", "1000000"), cancellationToken);
             await CompareMemoryAsync(context, installation, sql => CreateCommand("sql", "shop", sql, "--csv"), cancellationToken);
         }
@@ -92,6 +95,24 @@ internal sealed class SqlQueryScenario : IScenario
             return output.Contains("stuck", StringComparison.Ordinal) ? exit.TotalMilliseconds
                 : throw new InvalidOperationException($"{command.FileName} printed '{output}' instead of the order");
         }
+    }
+
+    /// <summary>Runs one script of queries with and without the wrapper. The wrapper's own start and end are part of its time.</summary>
+    private async Task CompareWrappedAsync(BenchContext context, ProcessStartInfo wrap, ProcessStartInfo psql, CancellationToken cancellationToken)
+    {
+        var script = $"for n in $(seq {WrappedCount}); do {Wire.ShellQuoting.FormatCommand([psql.FileName, .. psql.ArgumentList])}; done";
+        wrap.ArgumentList.Add("-ec");
+        wrap.ArgumentList.Add(script);
+        var plain = new ProcessStartInfo("sh", ["-ec", script]) { Environment = { ["PGPASSWORD"] = psql.Environment["PGPASSWORD"] } };
+        var (expected, _, plainTime) = await RepeatedCommandScenario.RunProgramAsync(plain, cancellationToken);
+        var (output, _, wrappedTime) = await RepeatedCommandScenario.RunProgramAsync(wrap, cancellationToken);
+        if (output != expected)
+            throw new InvalidOperationException("psql printed other output under cavra wrap");
+
+        var ratio = wrappedTime / plainTime;
+        context.AddMeasurement(Name, "psql -c in a script, mean", plainTime.TotalMilliseconds / WrappedCount, "ms");
+        context.AddMeasurement(Name, "psql -c under cavra wrap, mean", wrappedTime.TotalMilliseconds / WrappedCount, "ms");
+        context.AddMeasurement(Name, "wrapped psql, time over fresh psql", ratio, "x", $"<= {MaxWrappedRatio}", ratio <= MaxWrappedRatio);
     }
 
     private async Task CompareMemoryAsync(

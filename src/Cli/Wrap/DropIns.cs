@@ -1,6 +1,8 @@
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Cli.Wrap.Kube;
+using Cavra.Actors.Cli.Wrap.Sql.MySql;
+using Cavra.Actors.Cli.Wrap.Sql.Psql;
 using Cavra.Actors.Cli.Wrap.Ssh;
 
 namespace Cavra.Actors.Cli.Wrap;
@@ -23,9 +25,9 @@ internal static class DropIns
         new("sftp", RefuseCopy),
         new("rsync", RefuseCopy) { IsOffline = words => !words.Any(IsRemotePath) },
 
-        new("psql", RefuseSql),
-        new("mysql", RefuseSql),
-        new("mariadb", RefuseSql),
+        new("psql", PsqlDropIn.TranslateAsync) { IsOffline = PsqlDropIn.IsOffline },
+        new("mysql", (context, words) => MySqlDropIn.TranslateAsync(context, "mysql", words)) { IsOffline = MySqlDropIn.IsOffline },
+        new("mariadb", (context, words) => MySqlDropIn.TranslateAsync(context, "mariadb", words)) { IsOffline = MySqlDropIn.IsOffline },
 
         ForCluster("kubectl"),
         ForCluster("helm"),
@@ -40,7 +42,4 @@ internal static class DropIns
 
     private static Task<WrappedCall> RefuseCopy(CallContext context, string[] words) => throw new CliFailureException(
         $"this program cannot work through Cavra, so nothing was sent. Copy single files with scp, or with: {CliExecutable.Name} cp FILE HOST:PATH");
-
-    private static Task<WrappedCall> RefuseSql(CallContext context, string[] words) => throw new CliFailureException(
-        $"this program cannot work through Cavra, so nothing was sent. Use: {CliExecutable.Name} sql DATABASE 'SQL'");
 }

@@ -101,7 +101,8 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
     {
         var kinds = Enumerable.Range(0, reader.FieldCount).Select(column => session.GetColumnKind(reader, column)).ToArray();
         var format = session.CreateClientFormat(reader);
-        _results.StartTable(null, format?.Columns ?? kinds.Select((kind, column) => new SqlResultColumn(reader.GetName(column), kind.ToWireName())));
+        var columns = format?.Columns ?? kinds.Select((kind, column) => new SqlResultColumn(reader.GetName(column), kind.ToWireName()));
+        _results.StartTable(null, columns);
         var count = 0;
         for (; await reader.ReadAsync(cancellationToken); count++)
         {
@@ -114,7 +115,8 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
         return (count, false);
     }
 
-    private async ValueTask<string?[]> ReadRowAsync(DbDataReader reader, ColumnKind[] kinds, IClientFormat? format, CancellationToken cancellationToken)
+    private async ValueTask<string?[]> ReadRowAsync(
+        DbDataReader reader, ColumnKind[] kinds, IClientFormat? format, CancellationToken cancellationToken)
     {
         var row = new string?[kinds.Length];
         var remaining = SqlResultWriter.MaxPageLength;

@@ -13,6 +13,8 @@ internal sealed class DbaDatabase(DatabaseInstallationFixture fixture, MariaDbSe
 
     internal string Writer => Name + "w";
 
+    internal int Port => _proxy?.Port ?? new Uri(fixture.Url).Port;
+
     internal async Task CreateAsync(string schema)
     {
         var create = $"CREATE DATABASE {Name}";

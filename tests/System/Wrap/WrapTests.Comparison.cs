@@ -46,7 +46,7 @@ public sealed partial class WrapTests
         """;
 
     // Helm prints times and paths. `attempt` kills a call at one stage, unless it has its result by then.
-    private const string ComparisonFunctions = """
+    internal const string ComparisonFunctions = """
         show() { echo "$1: exit $2"; [[ $1 == helm* ]] || { cat out; grep -v '^cavra: \(waiting for approval\|this call repeats\)' err; }; echo; }
         call() { eval "$1" >out 2>err; show "$1" $?; }
         attempt() {
@@ -72,10 +72,8 @@ public sealed partial class WrapTests
     [Fact]
     public async Task GeneratedCalls_KilledAndRepeated_MatchTheRealTools()
     {
-        var (calls, seed) = GenerateCalls();
-        string[] stages = ["approval", "recorded", "0.2", "0.5", "0.8", "1.2", "1.6", "2.5"];
-        var random = new Random(seed);
-        var attempts = calls.Select(call => $"attempt {call} {(random.Next(2) == 0 ? "KILL" : "TERM")} {stages[random.Next(stages.Length)]}");
+        var (calls, seed) = GenerateCalls(Calls);
+        var attempts = GenerateAttempts(calls, seed);
         await _program.RunPlainAsync(ComparisonSetup);
         foreach (var host in (string[])["web-1", "plain-1"])
             await _program.ReadHostAsync($"mkdir {_program.Name}; cd {_program.Name}; echo start >log; echo port >conf", host);
@@ -93,13 +91,21 @@ public sealed partial class WrapTests
         state.Output.ShouldContain("a.io/first");
     }
 
-    /// <summary>Returns quoted calls. Each kind occurs once before any occurs again.</summary>
-    private static (List<string> Calls, int Seed) GenerateCalls()
+    /// <summary>Returns a line for each call that kills it at a random stage, and repeats it.</summary>
+    internal static List<string> GenerateAttempts(List<string> calls, int seed)
     {
-        var setting = Environment.GetEnvironmentVariable("CAVRA_WRAP_CALLS") ?? $"{Calls.Length * (NightlyRun.IsActive ? 3 : 1)}:1";
+        string[] stages = ["approval", "recorded", "0.2", "0.5", "0.8", "1.2", "1.6", "2.5"];
+        var random = new Random(seed);
+        return calls.ConvertAll(call => $"attempt {call} {(random.Next(2) == 0 ? "KILL" : "TERM")} {stages[random.Next(stages.Length)]}");
+    }
+
+    /// <summary>Returns quoted calls. Each kind occurs once before any occurs again.</summary>
+    internal static (List<string> Calls, int Seed) GenerateCalls(string[] kinds)
+    {
+        var setting = Environment.GetEnvironmentVariable("CAVRA_WRAP_CALLS") ?? $"{kinds.Length * (NightlyRun.IsActive ? 3 : 1)}:1";
         var numbers = Array.ConvertAll(setting.Split(':'), part => int.Parse(part, CultureInfo.InvariantCulture));
         var random = new Random(numbers[1]);
-        var calls = Enumerable.Range(0, numbers[0]).Select(index => Calls[index % Calls.Length].Trim().Replace("#", $"{random.Next(2, 5)}", StringComparison.Ordinal))
+        var calls = Enumerable.Range(0, numbers[0]).Select(index => kinds[index % kinds.Length].Trim().Replace("#", $"{random.Next(2, 5)}", StringComparison.Ordinal))
             .Select(Wire.ShellQuoting.QuoteAlways).ToArray();
         random.Shuffle(calls);
         return ([.. calls], numbers[1]);

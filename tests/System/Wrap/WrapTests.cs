@@ -61,7 +61,7 @@ public sealed partial class WrapTests : IClassFixture<WrapFixture>, IDisposable
         [
             ("ssh web-1", "shell web-1"), ("ssh -L 5432:db:5432 web-1 true", "sql DATABASE"), ("ssh web-1 htop", "top -b"),
             ("ssh web-9 true", "web-1"), ("ssh root@web-1 true", "sudo"), ("ssh role=web true", "host list"), ("rsync -a . web-1:x", "cp FILE"),
-            ("psql -c 'select 1'", "sql DATABASE"), ("mysql shop", "sql DATABASE"), ("scp -r . web-1:x", "tar"), ("kubectl get pods", "prod-eu"),
+            ("psql -h db.invalid -l", "db list"), ("mysql -h db.invalid", "db list"), ("scp -r . web-1:x", "tar"), ("kubectl get pods", "prod-eu"),
             ("kubectl --context prod-us get pods", "prod-eu"), ("kubectl --context prod-eu port-forward svc/db 5432", "kubectl exec"),
             ("kubectl --context prod-eu edit deploy/api", "kubectl patch"), ("helm list", "--kube-context"),
             ("ssh -F other web-1 true", "hostname 127.0.0.9"), ("scp -F port web-1:x .", "port 2"), ("ssh -F absent web-1 true", "absent"),

@@ -9,7 +9,8 @@ namespace Cavra.Actors.SystemTests.Wrap;
 /// Runs bash scripts under a real <c>cavra wrap</c>, or with the real tools, and votes on their requests. While a file named <c>hold</c>
 /// exists, nobody votes. While one named <c>reject</c> exists, the vote is a rejection.
 /// </summary>
-internal sealed class WrappedProgram(WrapFixture site) : IDisposable
+/// <param name="site">The hosts and the cluster, if the scripts use any.</param>
+internal sealed class WrappedProgram(RunningInstallation installation, WrapFixture? site = null) : IDisposable
 {
     internal static readonly Poller Poller = new(TimeSpan.FromMinutes(8), TimeSpan.FromMilliseconds(100));
 
@@ -23,6 +24,10 @@ internal sealed class WrappedProgram(WrapFixture site) : IDisposable
         """;
 
     private readonly HashSet<string> _decided = [];
+
+    internal WrappedProgram(WrapFixture site) : this(site.Installation, site)
+    {
+    }
 
     internal string Folder { get; } = Directory.CreateTempSubdirectory("cavra-wrapped-").FullName;
 
@@ -43,19 +48,22 @@ internal sealed class WrappedProgram(WrapFixture site) : IDisposable
 
     internal Task<Result> RunAgentAsync(string script, params string[] options) => RunScriptAsync(script, ["--agent", .. options]);
 
+    internal Task<Result> RunUnwrappedAsync(string script) => RunAsync("bash", ["-c", script]);
+
     /// <summary>Runs the script with the real tools, for which <c>web-1</c> is another host and the admin's context is current.</summary>
-    internal Task<Result> RunPlainAsync(string script) => RunAsync("bash", ["-c", $$"""
-        export KUBECONFIG={{site.Cluster.AdminKubeconfigFile}}
+    internal Task<Result> RunPlainAsync(string script) => RunUnwrappedAsync($$"""
+        export KUBECONFIG={{site!.Cluster.AdminKubeconfigFile}}
         ssh() { command ssh -F {{site.Hosts.SshConfigPath}} -o LogLevel=ERROR "${@/#web-1/plain-1}"; }
         scp() { command scp -F {{site.Hosts.SshConfigPath}} -o LogLevel=ERROR "${@/#web-1/plain-1}"; }
         {{script}}
-        """]);
+        """);
 
-    internal async Task<string> ReadHostAsync(string command, string host = "web-1") => (await site.Hosts.RunCommandAsync(host, command)).Output;
+    internal async Task<string> ReadHostAsync(string command, string host = "web-1") =>
+        (await site!.Hosts.RunCommandAsync(host, command)).Output;
 
     internal async Task<List<JsonNode>> ListRunsAsync()
     {
-        using var client = site.Installation.CreateClient();
+        using var client = installation.CreateClient();
         var page = await client.GetFromJsonAsync<JsonNode>($"/api/v1/executions?ticket_id={Ticket}&limit=200");
         return [.. page!["items"]!.AsArray().OfType<JsonNode>().Reverse()];
     }
@@ -99,7 +107,7 @@ internal sealed class WrappedProgram(WrapFixture site) : IDisposable
         foreach (var name in (string[])["KUBECONFIG", "SSH_AUTH_SOCK", "XDG_CONFIG_HOME", "XDG_CACHE_HOME", "CAVRA_API", "CAVRA_TOKEN", "CAVRA_CONTEXT", "BASH_ENV"])
             start.Environment.Remove(name);
         start.Environment["PATH"] = $"{WrapFixture.SearchPath}:{start.Environment["PATH"]}";
-        start.Environment["CAVRA_DATA"] = site.Installation.Data.Root;
+        start.Environment["CAVRA_DATA"] = installation.Data.Root;
         start.Environment["CAVRA_TICKET"] = Ticket;
         start.Environment["HOME"] = Folder;
         start.Environment["TMPDIR"] = Folder;
@@ -111,7 +119,7 @@ internal sealed class WrappedProgram(WrapFixture site) : IDisposable
 
     private async Task VoteAsync()
     {
-        using var approver = site.Installation.CreateClient("approver");
+        using var approver = installation.CreateClient("approver");
         var page = await approver.GetFromJsonAsync<JsonNode>("/api/v1/approvals");
         var request = page!["items"]!.AsArray().FirstOrDefault(item => item!["ticket_id"]!.ToString().StartsWith(Ticket, StringComparison.Ordinal));
         if (request is null || File.Exists(Path.Combine(Folder, "hold")) || !_decided.Add(request["approval_id"]!.ToString()))
@@ -122,7 +130,7 @@ internal sealed class WrappedProgram(WrapFixture site) : IDisposable
         foreach (var voter in request["quorum"]!.ToString().StartsWith('2') ? ["approver", "approver2"] : (string[])["approver"])
         {
             // The script may withdraw the request at any moment.
-            using var client = site.Installation.CreateClient(voter);
+            using var client = installation.CreateClient(voter);
             using var response = await client.PostAsJsonAsync($"/api/v1/executions/{request["session_id"]}/approve", vote);
         }
     }

@@ -19,6 +19,8 @@ internal sealed class CallOutputView(CallContext context, long run, string ticke
     /// <summary>The last failure of a step, or null.</summary>
     internal SessionEventPayload? Failure { get; private set; }
 
+    internal long? FailedStep { get; private set; }
+
     /// <summary>Who rejected the request and why, or null.</summary>
     internal string? Rejection { get; private set; }
 
@@ -77,6 +79,7 @@ internal sealed class CallOutputView(CallContext context, long run, string ticke
                 break;
             case "execution.step.failed":
                 Failure = payload;
+                FailedStep = envelope.StepNumber;
                 break;
             case "execution.rollback.started":
                 IsRolledBack = true;

@@ -29,7 +29,8 @@ internal sealed class CallRunner(CallContext context, WrappedCall call, CallAnce
     {
         var (session, record) = await StartOrJoinAsync();
         var run = new WatchedSession(session, 0);
-        await using var view = new CallOutputView(context, run.Id, call.Ticket, isTransfer: call.Effect != CallEffect.Unknown);
+        var isTransfer = call.Effect != CallEffect.Unknown || call.Result is not null;
+        await using var view = new CallOutputView(context, run.Id, call.Ticket, isTransfer);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.Api.CancellationToken);
         var monitor = MonitorAsync(record, stop);
         try
@@ -50,7 +51,7 @@ internal sealed class CallRunner(CallContext context, WrappedCall call, CallAnce
             await monitor;
         }
 
-        return await DeliverAsync(record, run, view);
+        return await DeliverAsync(record, session, run, view);
     }
 
     private async Task<(SessionView Run, CallRecord Record)> StartOrJoinAsync()
@@ -143,9 +144,10 @@ internal sealed class CallRunner(CallContext context, WrappedCall call, CallAnce
         }
     }
 
-    private async Task<int> DeliverAsync(CallRecord record, WatchedSession run, CallOutputView view)
+    private async Task<int> DeliverAsync(CallRecord record, SessionView session, WatchedSession run, CallOutputView view)
     {
-        if (FindExitCode(run, view) is not { } exitCode)
+        var found = call.Result is null ? FindExitCode(run, view) : await call.Result.PrintAsync(session, run.State, view);
+        if (found is not { } exitCode)
             throw await ExplainMissingResultAsync(record, run, view);
         if (exitCode == 0 && call.FinishAsync is { } finish)
             await finish(run.Id);
@@ -155,12 +157,12 @@ internal sealed class CallRunner(CallContext context, WrappedCall call, CallAnce
             throw CreateLateInputError(run, "has ended without it");
         }
 
-        if (view.FindDamage() is { } damage)
+        if ((call.Result?.Damage ?? view.FindDamage()) is { } damage)
         {
             Settle(record);
             var advice = context.Settings.IsAgent && view.IsMasked
                 ? "The masked values are not for AI agents. To change a file, edit it in place, for example with sed -i."
-                : "To get a file, use scp or kubectl cp.";
+                : call.Result?.DamageAdvice ?? "To get a file, use scp or kubectl cp.";
             throw new NoResultException(
                 $"output_not_intact: run {run.Id} has ended with exit code {exitCode}, but {damage}. Do not use it as a copy of the data. {advice}",
                 $"the output of run {run.Id} was not intact");
@@ -177,6 +179,7 @@ internal sealed class CallRunner(CallContext context, WrappedCall call, CallAnce
         Forget(record);
         if (record.IsChange)
             NativeProcess.ExitNow(exitCode);
+        await (call.Result?.ReleaseAsync() ?? Task.CompletedTask);
         return exitCode;
     }
 

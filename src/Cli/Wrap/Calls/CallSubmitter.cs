@@ -22,7 +22,9 @@ internal sealed class CallSubmitter(CallContext context, WrappedCall call)
         var request = await call.PrepareAsync();
         if (call.Effect != CallEffect.Change && await TryStartReadAsync(request) is { } read)
             return read;
-        return await _gate.StartChangeAsync(key => SendAsync(CreateBody(request, " More changes may follow."), key));
+        var change = CreateBody(request, " More changes may follow.");
+        call.CompleteChange?.Invoke(change);
+        return await _gate.StartChangeAsync(key => SendAsync(change, key));
     }
 
     private async Task<(SessionView, CallRecord)?> TryStartReadAsync(CommandOfHandRequest request)

@@ -22,6 +22,12 @@ internal sealed record WrappedCall(string Ticket, string Fingerprint, Func<Task<
     /// <summary>Completes a successful run on this machine.</summary>
     internal Func<long, Task>? FinishAsync { get; init; }
 
+    /// <summary>Adds to the request if it is sent as a change.</summary>
+    internal Action<CommandRequest>? CompleteChange { get; init; }
+
+    /// <summary>Null if the run's output is the program's.</summary>
+    internal ICallResult? Result { get; init; }
+
     /// <summary>Standard input that was silent when the call started, or null.</summary>
     internal Task<int>? LateInput { get; init; }
 

@@ -13,7 +13,8 @@ internal static class DatabaseSelector
     /// <summary>For a database on loopback that is not in the inventory, this replaces the process with the real program.</summary>
     internal static async Task<InventoryDatabase> SelectAsync(CallContext context, DatabaseAddress address, string program, string[] words)
     {
-        var inventory = await context.Api.Client.Databases.ListAsync(context.Api.CancellationToken).ToListAsync(context.Api.CancellationToken);
+        var call = context.Api;
+        var inventory = await call.Client.Databases.ListAsync(new() { Limit = 200 }, call.CancellationToken).ToListAsync(call.CancellationToken);
         return Select(inventory, address, isServerLocal: new Uri(context.Settings.Api).IsLoopback)
             ?? throw RealPrograms.Execute(context.Console, program, words);
     }

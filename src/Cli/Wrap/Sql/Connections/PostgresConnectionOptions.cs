@@ -37,6 +37,8 @@ internal sealed partial class PostgresConnectionOptions
     /// <summary>The server's settings for the session, as in <c>PGOPTIONS</c>, or null.</summary>
     internal string? ServerOptions => Find("options");
 
+    internal string User => Find("user") ?? Environment.UserName;
+
     internal DatabaseAddress ToAddress()
     {
         var host = Find("hostaddr") ?? Find("host");
@@ -45,7 +47,7 @@ internal sealed partial class PostgresConnectionOptions
         var port = DatabaseAddress.ParsePort(Find("port"), PostgresEngine.Instance);
         return new(PostgresEngine.Instance, host is null or ['/' or '@', ..] ? DatabaseAddress.LocalHost : host, port, Find("dbname"))
         {
-            DefaultName = Find("user") ?? Environment.UserName,
+            DefaultName = User,
         };
     }
 

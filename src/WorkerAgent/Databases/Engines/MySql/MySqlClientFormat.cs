@@ -62,12 +62,14 @@ internal sealed class MySqlClientFormat : IClientFormat
 
     private static string FormatFloat(string text)
     {
-        if (text.Split('E') is not [var mantissa, var power])
-            return text;
-        var exponent = int.Parse(power, CultureInfo.InvariantCulture);
-        var hasFraction = mantissa.Count(char.IsAsciiDigit) > exponent + 1;
-        var isPlain = exponent >= -MaxPlainExponent && (exponent < MaxPlainExponent || hasFraction);
-        return isPlain ? RemoveExponent(text) : FormattableString.Invariant($"{mantissa}e{exponent}");
+        var plain = RemoveExponent(text);
+        var sign = plain.StartsWith('-') ? "-" : "";
+        var parts = plain[sign.Length..].Split('.');
+        var exponent = parts is ["0", var fraction] ? -1 - fraction.TakeWhile(digit => digit == '0').Count() : parts[0].Length - 1;
+        if (exponent >= -MaxPlainExponent && (exponent < MaxPlainExponent || parts.Length > 1))
+            return plain;
+        var mantissa = string.Concat(parts).Trim('0').Insert(1, ".").TrimEnd('.');
+        return FormattableString.Invariant($"{sign}{mantissa}e{exponent}");
     }
 
     private static string RemoveExponent(string text)
