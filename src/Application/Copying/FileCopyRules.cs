@@ -3,7 +3,9 @@ using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Dumps;
 using Cavra.Actors.Runbooks.Databases.Engines;
+using Cavra.Actors.Runbooks.Databases.Imports;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -18,6 +20,8 @@ public static class FileCopyRules
     {
         if ((upload ?? download) is not { } copy)
             return command;
+        if (upload is { Path: FileCopy.ImportPath, Pod: null } && download is null && command is { Database: not null, Hosts.IsEmpty: true })
+            return AddImport(command, upload, errors);
         var field = upload is null ? "download" : "upload";
         if (download is { Path: FileCopy.OutputPath, Pod: null } && command is { Text.Length: > 0, Database: null })
             copy = copy with { IsOutput = true };
@@ -62,11 +66,23 @@ public static class FileCopyRules
             : null;
     }
 
+    private static AdHocCommand AddImport(AdHocCommand command, FileCopy upload, FieldErrors errors)
+    {
+        if (command.Secrets is not null)
+            errors.Fail("secrets", "cannot be combined with 'upload'");
+        var marked = DumpCommand.IsDump(command.Text) ? null : SqlImport.Mark(command.Text);
+        if (marked is null)
+            errors.Fail("command", "must have exactly one COPY TABLE FROM STDIN with 'upload'");
+        return FileCopyCommand.AddCopy(command with { Text = marked ?? command.Text }, upload with { IsImport = true });
+    }
+
     /// <summary>Replaces the last statement with its query, so that policy and the checks apply as to any read.</summary>
     private static (AdHocCommand Command, FileCopy Copy) AddExport(AdHocCommand command, FileCopy copy, FieldErrors errors)
     {
         if (command.Secrets is not null)
             errors.Fail("secrets", "cannot be combined with 'download'");
+        if (DumpCommand.IsDump(command.Text))
+            return (command, copy with { Export = command.Text });
         if (SqlScript.SplitText(command.Text, SqlEngines.Default) is not [.. var settings, var last] || SqlExport.Parse(last) is not { } export)
         {
             errors.Fail("command", "must end in COPY TABLE TO STDOUT or COPY (QUERY) TO STDOUT with 'download'");

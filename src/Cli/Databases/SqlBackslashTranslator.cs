@@ -15,6 +15,7 @@ internal static class SqlBackslashTranslator
         \dconfig [PATTERN]      settings
         \conninfo               check the connection
         \copy ... TO 'FILE'     export a table or (QUERY) after an approval, with options such as CSV HEADER
+        \copy ... FROM 'FILE'   import rows into a table, with the same options
         \x [on|off]             print one value per line
         """;
 

@@ -61,6 +61,12 @@ internal sealed class SqlCommand
 
         if (SqlBackslashTranslator.ReadExpanded(sql, current: false) is not null)
             throw new CliFailureException(@"\x needs a query on the next line. You can also pass --expanded.", ExitCodes.Usage);
+        var import = SqlImportCommand.Parse(sql);
+        if (import is { File: null } && (path == "-" || (path is not null && import.ReadsScriptInput)))
+            throw new CliFailureException(@"the rows cannot be part of the script. Save them to a file, and use \copy ... FROM 'FILE'.", ExitCodes.Usage);
+
+        sql = import?.Sql ?? sql;
+        await using var file = import is null ? null : await import.OpenAsync(call, call.Context);
         var ticket = call.GetValue(_ticket) ?? call.Context.GetVariable(InvestigationResolver.TicketVariableName);
         var submitter = new SqlSubmitter(call.GetValue(_database), ticket, call.GetValue(_environment))
         {
@@ -71,6 +77,7 @@ internal sealed class SqlCommand
             DeclinesDiff = call.GetValue(_noDiff),
             MaxRows = call.GetValue(_maxRows),
             Secrets = await _secrets.UploadAsync(call, path),
+            ImportFile = file,
         };
         if (SqlExportCommand.Parse(sql) is { } export)
             return await export.RunAsync(call, download => submitter.StartAsync(call, [export.Sql], download), call.GetValue(_detach));
@@ -83,6 +90,8 @@ internal sealed class SqlCommand
         // A run that has not completed can be retried. Its values expire on their own.
         if (exitCode == ExitCodes.Ok && submitter.Secrets is { } secrets)
             await new ChunkClient(call).DiscardAsync(ChunkClient.GetUploadPath(secrets.Id));
+        if (exitCode == ExitCodes.Ok && submitter.Upload is { } upload)
+            await upload.ReleaseAsync(call);
         return exitCode;
     }
 

@@ -28,7 +28,7 @@ internal sealed partial record SqlExportCommand(string Sql, string File)
 
         var command = terms.GetTextFrom(position);
         var settings = text[..^command.Length];
-        var export = SqlExport.Split(command[@"\copy".Length..]) ?? throw CreateUsageError(@"\copy can only export rows.");
+        var export = SqlExport.Split(command[@"\copy".Length..]) ?? throw CreateUsageError(@"Cavra does not understand this \copy.");
         var match = DestinationRegex().Match(export.Rest);
         var file = match.Groups["bare"].Success ? match.Groups["bare"].Value : match.Groups["quoted"].Value.Replace("''", "'", StringComparison.Ordinal);
         if (file.Length == 0 || match.Groups["bare"].Value.ToLowerInvariant() is "stdout" or "pstdout" or "program")
@@ -44,19 +44,24 @@ internal sealed partial record SqlExportCommand(string Sql, string File)
     /// <param name="start">Sends the request with the given <c>download</c> field.</param>
     internal async Task<int> RunAsync(ApiCommandContext call, Func<ApiValue, Task<SessionView>> start, bool shouldDetach = false)
     {
-        var home = call.Context.GetVariable("HOME");
-        var path = File.StartsWith("~/", StringComparison.Ordinal) && home is not null ? home + File[1..] : File;
+        var path = ExpandHome(call.Context, File);
         var destination = new LocalDestination(Path.Combine(call.Context.CurrentDirectory, path), "");
         var run = await start(ApiValue.FromProperties([new("path", Sessions.FileCopy.OutputPath)]));
         if (shouldDetach)
-        {
-            var submitted = await SubmittedRequestPrinter.PrintAsync(call, run);
-            call.Printer.PrintStatus($"to save the rows after the run: {CliExecutable.Name} cp --run {run.SessionId} {Wire.ShellQuoting.Quote(path)}");
-            return submitted;
-        }
+            return await ReportDetachedAsync(call, run, path);
 
         var exitCode = await SqlRunWatcher.WatchAsync(call, run);
         return exitCode == ExitCodes.Ok ? await new FileDownloader(call).FetchAsync(run.SessionId, destination.FullPath) : exitCode;
+    }
+
+    internal static string ExpandHome(CliContext console, string path) =>
+        path.StartsWith("~/", StringComparison.Ordinal) && console.GetVariable("HOME") is { } home ? home + path[1..] : path;
+
+    internal static async Task<int> ReportDetachedAsync(ApiCommandContext call, SessionView run, string path)
+    {
+        var exitCode = await SubmittedRequestPrinter.PrintAsync(call, run);
+        call.Printer.PrintStatus($"to save the rows after the run: {CliExecutable.Name} cp --run {run.SessionId} {Wire.ShellQuoting.Quote(path)}");
+        return exitCode;
     }
 
     private static CliFailureException CreateUsageError(string problem) => new($"{problem} {SqlExport.Usage}", ExitCodes.Usage);

@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Wrap.Calls;
@@ -28,6 +29,12 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
 
     /// <summary>The uploaded secret values of the first text.</summary>
     internal Actors.Databases.SqlSecrets? Secrets { get; init; }
+
+    /// <summary>The file that the only text imports.</summary>
+    internal FileStream? ImportFile { get; init; }
+
+    /// <summary>The server's copy of that file, once the run has started.</summary>
+    internal PreparedUpload? Upload { get; private set; }
 
     internal static SqlEngine GetEngine(string? name) => SqlEngines.FindByScheme(name ?? "") ?? SqlEngines.Default;
 
@@ -60,6 +67,8 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
             request.Set("download", file);
         if (Secrets is not null)
             request.Secrets = new() { Id = Secrets.Id, Size = Secrets.Size, Digest = Secrets.Digest, Names = [.. Secrets.Names] };
+        if (ImportFile is not null)
+            Upload = await SqlImportCommand.UploadAsync(call, ImportFile, request, new(request.TicketId, environment));
         // Most queries end within the wait, which saves opening an event stream. An export would only wait for its approval.
         var preferences = (download is null ? "wait=1, " : "") + Wire.CommandStreamNames.AttendedPreference;
         var run = await OwnCommandGuard.StartAsync(call, request, request.TicketId, key => PostAsync(call, request, key, preferences));
@@ -90,7 +99,7 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
     /// <summary>Asks the server for the database's engine only if the answer matters.</summary>
     private async Task<IReadOnlyList<string>> SplitIntoStepsAsync(ApiCommandContext call, IReadOnlyList<string> texts)
     {
-        if (Rollback is not null || MaxRows is not null || Secrets is not null)
+        if (Rollback is not null || MaxRows is not null || Secrets is not null || ImportFile is not null)
             return texts;
         if (SqlEngines.All.All(engine => texts.SelectMany(engine.Prompt.SplitIntoSteps).Count() == texts.Count))
             return texts;

@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Client.Models;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Wire;
@@ -28,6 +29,8 @@ internal sealed class DatabaseShell(ShellSettings settings, SqlEngine engine) : 
     {
         if (_client.TrySet(text))
             return LineResult.Ok;
+        if (SqlImportCommand.Parse(text) is { } import)
+            return await ImportAsync(call, import, queue);
         if (SqlExportCommand.Parse(text) is { } export)
             return await ExportAsync(call, export, queue);
         text = _client.SettleTransaction(_client.AddImplicitBegin(_client.FillVariables(text)));
@@ -65,13 +68,25 @@ internal sealed class DatabaseShell(ShellSettings settings, SqlEngine engine) : 
         return LineResult.Ok;
     }
 
-    private async Task<LineResult> ExportAsync(ApiCommandContext call, SqlExportCommand export, ChangeQueue queue)
+    private async Task<LineResult> ImportAsync(ApiCommandContext call, SqlImportCommand import, ChangeQueue queue)
+    {
+        var request = CreateCopyRequest(import.Sql, queue);
+        if (import.File is null)
+            throw new CliFailureException(@"the rows cannot be typed. Save them to a file, and use \copy ... FROM 'FILE'.");
+
+        await using var file = await import.OpenAsync(call, call.Context);
+        return new(await Runner.ImportAsync(call, file, request));
+    }
+
+    private async Task<LineResult> ExportAsync(ApiCommandContext call, SqlExportCommand export, ChangeQueue queue) =>
+        new(await Runner.ExportAsync(call, export, CreateCopyRequest(export.Sql, queue)));
+
+    private CommandOfHandRequest CreateCopyRequest(string sql, ChangeQueue queue)
     {
         if (queue.Items.Count > 0)
             throw CliFailureException.WithCode(ApiError.StateNotKept, @"\copy would not see the queued changes. Use :submit first.");
 
-        var sql = SqlScript.JoinTexts([.. _session.Statements, export.Sql]);
-        return new(await Runner.ExportAsync(call, export, new() { Database = Settings.Target, Command = sql, Timeout = Settings.Timeout }));
+        return new() { Database = Settings.Target, Command = SqlScript.JoinTexts([.. _session.Statements, sql]), Timeout = Settings.Timeout };
     }
 
     private QueuedChange CreateEntry(string text, bool needsConnection)

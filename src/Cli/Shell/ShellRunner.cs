@@ -50,6 +50,19 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
         return submitter.StartAsync(call, request);
     });
 
+    internal async Task<int> ImportAsync(ApiCommandContext call, FileStream file, CommandOfHandRequest request)
+    {
+        request.Reason = defaultReason;
+        request.Diff = true;
+        var upload = await SqlImportCommand.UploadAsync(call, file, request, submitter);
+        var run = await submitter.StartAsync(call, request);
+        _changeRuns.Add(run.SessionId);
+        var exitCode = await SqlRunWatcher.WatchAsync(call, run);
+        if (exitCode == ExitCodes.Ok)
+            await upload.ReleaseAsync(call);
+        return exitCode;
+    }
+
     /// <summary>Runs the queue, and asks again for the lines that have turned out to start in another state than the approved one.</summary>
     internal async Task<LineResult> SubmitAsync(
         ApiCommandContext call, ChangeQueue queue, string? reason, bool shouldDetach = false, bool isLineByLine = false)

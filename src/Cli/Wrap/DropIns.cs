@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Wrap.Calls;
+using Cavra.Actors.Cli.Wrap.Dumps;
 using Cavra.Actors.Cli.Wrap.Kube;
 using Cavra.Actors.Cli.Wrap.Sql.MySql;
 using Cavra.Actors.Cli.Wrap.Sql.Psql;
@@ -31,6 +32,10 @@ internal static class DropIns
 
         ForCluster("kubectl"),
         ForCluster("helm"),
+
+        DumpDropIn.ForPostgres("pg_dump"),
+        DumpDropIn.ForMySql("mysqldump"),
+        DumpDropIn.ForMySql("mariadb-dump"),
     ];
 
     internal static DropIn Find(string name) => All.Single(program => program.Name == name);

@@ -5,7 +5,9 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Databases.Checks;
+using Cavra.Actors.WorkerAgent.Databases.Dumps;
 using Cavra.Actors.WorkerAgent.Databases.Engines;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
@@ -16,7 +18,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 namespace Cavra.Actors.WorkerAgent.Databases;
 
 /// <summary>
-/// Runs the steps that have a database. They start no program, so the worker is the client, and the credentials stay out of every sandbox.
+/// Runs the steps that have a database. The worker itself is the client, so only the program of a dump gets a password in a sandbox.
 /// </summary>
 internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkTargetResolver targets, TimeProvider time) : IChangeHandler
 {
@@ -58,6 +60,8 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
 
     private DatabaseWork SelectWork(StepExecution step) => step switch
     {
+        { Planned: { Database.IsDump: true, Copy: var download } } => (context, cancellationToken) =>
+            new DumpRunner(context, step.Command, isDownload: download is not null).RunAsync(commands, cancellationToken),
         { IsRollback: false, ApprovedPreview: RowPreview, Planned.Rollback: not { Automatic: true } } => ChangeRowsAsync,
         { IsRollback: false, Planned.OfferedUndo: not null } => SaveIfPossibleAsync,
         { IsRollback: false, Planned.CapturesRows: true, ChangeScope: not { CanRunUnsaved: true } } => ChangeRowsAsync,
@@ -117,7 +121,11 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
             if (context.Invocation.Step is { IsRollback: false, Planned.Undo: null })
                 typed = context with { Statements = await context.Driver.PrepareRowChangeAsync(context, cancellationToken) };
         }
-        catch (Exception error) when (error is DbException or OperationCanceledException)
+        catch (RowChangeException error) when (UnsavedRowRunner.FindObstacle(error, context.Invocation.Step) is { } obstacle)
+        {
+            return new() { Outcome = StepOutcome.NotRun, Unsaved = obstacle };
+        }
+        catch (Exception error) when (error is DbException or OperationCanceledException or RowChangeException or ImportException)
         {
             return RowFailures.MarkUnchanged(RowFailures.FromException(error, context.Results));
         }
@@ -162,7 +170,7 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
         {
             result = await work(new(invocation, route, connections, results), stop.Token);
         }
-        catch (Exception error) when (error is DbException or OperationCanceledException or OrchestratorClientException)
+        catch (Exception error) when (error is DbException or OperationCanceledException or OrchestratorClientException or ImportException)
         {
             result = SqlErrorReporter.Report(error, results);
         }

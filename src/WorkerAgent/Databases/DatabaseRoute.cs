@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
@@ -14,14 +15,18 @@ internal sealed class DatabaseRoute : IAsyncDisposable
 {
     private readonly EgressProxy? _tunnel;
 
-    private DatabaseRoute(string host, EgressProxy? tunnel)
+    private DatabaseRoute(string host, PinnedNetworkTarget sandboxTarget, EgressProxy? tunnel)
     {
         Host = host;
+        SandboxTarget = sandboxTarget;
         _tunnel = tunnel;
     }
 
     /// <summary>The IP address, or the socket's directory.</summary>
     internal string Host { get; }
+
+    /// <summary>The same route for a program in a sandbox, which connects to the server's own name and port.</summary>
+    internal PinnedNetworkTarget SandboxTarget { get; }
 
     internal string? SocketPath { get; private init; }
 
@@ -34,7 +39,7 @@ internal sealed class DatabaseRoute : IAsyncDisposable
         if (targets.ValidateTarget(endpoint) is { } problem)
             throw new StepStartException(StepReason.SandboxError, problem);
         return resolved.Pinned is [var target]
-            ? new(target.Address.ToString(), null)
+            ? new(target.Address.ToString(), target, null)
             : throw new StepStartException(StepReason.Unreachable, $"{endpoint} does not resolve on this worker");
     }
 
@@ -45,7 +50,8 @@ internal sealed class DatabaseRoute : IAsyncDisposable
         var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         listener.Bind(new UnixDomainSocketEndPoint(path));
         listener.Listen();
-        return new(directory, new EgressProxy([(listener, target)])) { SocketPath = path };
+        var local = IPAddress.TryParse(target.Host, out var address) ? address : IPAddress.Loopback;
+        return new(directory, target with { Address = local }, new EgressProxy([(listener, target)])) { SocketPath = path };
     }
 
     public async ValueTask DisposeAsync()

@@ -2,6 +2,7 @@ using System.Data.Common;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Databases.Engines;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Databases;
@@ -46,6 +47,12 @@ internal static class SqlErrorReporter
             return new() { Outcome = StepOutcome.Failed, Reason = StepReason.SandboxError, Detail = $"cannot store the result: {error.Message}" };
         if (error is SqlSecretException)
             return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ValueMissing, Detail = error.Message };
+        if (error is ImportException)
+        {
+            results.AddMessage("ERROR:  " + error.Message);
+            return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExitCode, ExitCode = 1, Detail = error.Message };
+        }
+
         results.FailedStatement ??= error.Data[StatementKey] as int?;
         results.ErrorCode ??= DatabaseDrivers.DescribeError(error)?.Code;
         results.AddMessage("ERROR:  " + GetMessage(error));

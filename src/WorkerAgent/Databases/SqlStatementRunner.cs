@@ -3,9 +3,11 @@ using System.Data;
 using System.Data.Common;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Imports;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Databases.Engines;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Databases;
@@ -69,6 +71,9 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
     private async Task<string> SendAsync(SqlStatement statement, CancellationToken cancellationToken)
     {
         IsAbandoned = false;
+        if (statement.Import is { } import)
+            return await ImportAsync(import, cancellationToken);
+
         Current = await Adapter.CompleteAsync(statement, cancellationToken);
         await using var command = session.CreateCommand(Current);
         await Adapter.PrepareAsync(command, cancellationToken);
@@ -91,6 +96,15 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
             summary = FormatRows(count) + (isCut ? " (cut off at the limit)" : "");
             return !isCut || _database.CanWrite;
         }
+    }
+
+    private async Task<string> ImportAsync(SqlImport import, CancellationToken cancellationToken)
+    {
+        Current = new($"COPY {import.Target} FROM STDIN {import.Format.Sql}", []);
+        var count = await Adapter.ImportAsync(ImportFile.ForStep(context.Invocation.Step, import), cancellationToken);
+        RowCount = count;
+        ChangedRows += count;
+        return FormatRows(count) + " changed";
     }
 
     internal static long ToSeconds(TimeSpan duration) => (long)Math.Ceiling(duration.TotalSeconds);

@@ -65,7 +65,6 @@ public sealed partial class SqlExportTests(DatabaseInstallationFixture fixture)
         (await db.FailAsync(@"\copy people TO x.csv (FORMAT cvs)")).ShouldContain("nobody was asked");
         (await db.FailAsync(@"\copy people TO missing/x.csv")).ShouldContain("does not exist");
         (await db.FailAsync(@"\copy people TO PROGRAM 'gzip'")).ShouldContain("only to a file");
-        (await db.FailAsync(@"\copy people FROM x.csv")).ShouldContain("only export");
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Clouds;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Copying;
+using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Editing;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Kubernetes.Typed;
@@ -138,6 +139,7 @@ internal sealed class DoCommand
         var request = CreateRequest(call, command, inputs);
         request.Folder = await _folder.UploadAsync(call, command);
         var submitter = new CommandSubmitter(GetTicket(call), call.GetValue(_environment)) { PausedRunId = call.GetValue(_run) };
+        if (!_window.IsSet(call) && await DumpDownload.TryRunAsync(call, request, submitter, call.GetValue(_detach)) is { } dumpCode) return dumpCode;
         if (!_window.IsSet(call) && await ClusterTransfer.TryRunAsync(call, request, submitter, !call.GetValue(_detach)) is { } transferCode)
             return transferCode;
 

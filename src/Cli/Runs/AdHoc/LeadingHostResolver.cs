@@ -7,6 +7,8 @@ using Cavra.Actors.Cli.Runs.AdHoc.Folders;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Client;
 using Cavra.Actors.CommandAnalysis.Kubernetes;
+using Cavra.Actors.Runbooks.Databases.Dumps;
+using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Cli.Runs.AdHoc;
 
@@ -44,6 +46,9 @@ internal static class LeadingHostResolver
         if (login is null && (hasFolder || words.Skip(1).SelectMany(word => word.Split(' ', '(')).Any(KubeCall.IsClient))
             && await FindAsync(context, parsed, async api => (await api.KubeClusters[target].GetAsync(context.CancellationToken)).Name) == target)
             return Rewrite("--cluster", target);
+        if (login is null && DumpCommand.IsDump(words[1])
+            && await FindAsync(context, parsed, async api => (await api.Databases[target].GetAsync(context.CancellationToken)).Name) == target)
+            return Rewrite(LeadingCloudResolver.TargetOptionName, $"{TargetKindNames.Database}/{target}");
         if (login is null && await LeadingCloudResolver.RewriteAsync(context, root, command, args) is { } onCloud) return onCloud;
         if (login is null && hasFolder && args.Contains("--"))
             throw new CliFailureException($"there is no host, cluster or cloud named {target}, or you do not have access to it.", ExitCodes.Usage);

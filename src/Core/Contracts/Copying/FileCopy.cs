@@ -21,6 +21,9 @@ public sealed record FileCopy(string Path, [property: JsonIgnore(Condition = Jso
     /// <summary>The path of a download that is the output of its step's command.</summary>
     public const string OutputPath = "/dev/stdout";
 
+    /// <summary>The path of an upload that is the input of its step's SQL.</summary>
+    public const string ImportPath = "/dev/stdin";
+
     /// <summary>The pod that has the file. Omitted for hosts.</summary>
     [Id(900), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Pod { get; init; }
 
@@ -30,11 +33,14 @@ public sealed record FileCopy(string Path, [property: JsonIgnore(Condition = Jso
     /// <summary>Whether the download is the output of a command, instead of a file.</summary>
     [Id(902), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsOutput { get; init; }
 
-    /// <summary>The <c>COPY ... TO STDOUT</c> statement whose output is the download. Omitted unless it comes from a database.</summary>
+    /// <summary>The <c>COPY ... TO STDOUT</c> statement or the dump whose output is the download. Omitted unless it comes from a database.</summary>
     [Id(903), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Export { get; init; }
 
     /// <summary>For an AI agent's download: the credential files that it must not lead to, as an extended regular expression.</summary>
     [Id(904), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? RefusedPaths { get; init; }
+
+    /// <summary>Whether the upload has the rows of a <c>COPY ... FROM STDIN</c> statement.</summary>
+    [Id(1140), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsImport { get; init; }
 
     [JsonIgnore] public bool NeedsCluster => Pod is not null;
 

@@ -101,6 +101,10 @@ public sealed record PlannedDatabase : IPlannedTarget
     [Id(1160), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsWrapped { get; init; }
 
+    /// <summary>Whether the step's command is a program such as <c>pg_dump</c>, instead of SQL. Default: false.</summary>
+    [Id(1140), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDump { get; init; }
+
     [JsonIgnore] public string Kind => TargetKindNames.Database;
 
     public StepTarget ToStepTarget() => new(Kind, Name, Labels, () => this);

@@ -35,6 +35,7 @@ internal static class SqlActionReader
             ["update", _, "set", ..] => new("update rows in", terms.Sources[1], Tables),
             ["delete", "from", _] or ["delete", "from", _, "where", ..] => new("delete rows from", terms.Sources[2], Tables),
             ["insert", "into", _, ..] when !terms.Words.Contains("update") => new("insert rows into", terms.Sources[2], Tables),
+            ["copy", _, ..] when terms.Words.Contains("stdin") => new("import rows into", terms.Sources[1], Tables),
             _ => StepAction.Quote(statement),
         };
     }

@@ -19,7 +19,7 @@ public static class FileCopyCommand
     {
         if (copy.IsOutput)
             return command with { Copy = copy };
-        if (copy.Export is not null)
+        if (copy.Export is not null || copy.IsImport)
             return command with { Copy = copy, Timeout = command.Timeout ?? DefaultTimeout };
 
         command = command with { Copy = copy, Text = ShellQuoting.FormatCommand(ListArguments(copy)), Timeout = command.Timeout ?? DefaultTimeout };
@@ -41,6 +41,8 @@ public static class FileCopyCommand
     {
         if (copy.Export is not null)
             return $"export: {command.ReplaceLineEndings(" ")}";
+        if (copy.IsImport)
+            return $"import {copy.Upload!.Name}: {command.Trim().ReplaceLineEndings(" ↵ ")}";
         if (copy.IsOutput)
             return $"save to the requester's file: {command}";
 
@@ -57,6 +59,9 @@ public static class FileCopyCommand
             return new("download", $"only the requester gets all rows, unmasked, from: {statement}");
         if (copy.Upload is not { } file)
             return new("download", "an exact copy for the requester only, in which secrets are not masked");
+
+        if (copy.IsImport)
+            return new("import", FormattableString.Invariant($"{file.Name}, {file.Size} bytes, SHA-256 {file.Sha256}"));
 
         var mode = copy.Pod is null ? $"mode {file.Mode} if new" : $"mode {file.Mode}";
         return new("upload", FormattableString.Invariant($"{file.Name}, {file.Size} bytes, {mode}, SHA-256 {file.Sha256}"));

@@ -79,7 +79,9 @@ public static class PolicyEvaluator
             hits.Add((RuleEffect.Approval, rootRead));
         if (SensitiveReadRule.FindHit(question, facts, data) is { } sensitiveRead)
             hits.Add((RuleEffect.Approval, sensitiveRead));
-        if (question.Copy is { Upload: null })
+        if (question.Database is { IsDump: true })
+            hits.Add((RuleEffect.Approval, FileCopyRule.Dump));
+        else if (question.Copy is { Upload: null })
             hits.Add((RuleEffect.Approval, FileCopyRule.Download));
         if (RowPreviewRule.FindUnknownFunction(question) is { } unknownFunction)
             hits.Add((RuleEffect.Approval, unknownFunction));

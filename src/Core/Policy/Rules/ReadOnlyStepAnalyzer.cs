@@ -36,7 +36,7 @@ public static class ReadOnlyStepAnalyzer
 
     /// <summary>Returns whether the step, its rollback and its preview are all proven read-only.</summary>
     public static bool IsProvenReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        IsHarmlessPreview(step)
+        IsHarmless(step)
         // Artifacts are copied off the machine, so a step that has any is never read-only.
         || (step.Keep.IsDefaultOrEmpty
             && ProveStepReadOnly(step, profile, data) is { } facts
@@ -82,18 +82,19 @@ public static class ReadOnlyStepAnalyzer
 
     /// <summary>Returns whether the step is proven to have no side effects.</summary>
     internal static bool HasNoSideEffects(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        IsHarmlessPreview(step) || ProveStepReadOnly(step, profile, data) is not null;
+        IsHarmless(step) || ProveStepReadOnly(step, profile, data) is not null;
 
     /// <summary>
     /// Returns whether a rollback would have nothing to revert, regardless of the user that the step runs as. Reading as root still needs
     /// approval. The command is taken as written, so a step that fails the stricter read-only proof can still start with approval.
     /// </summary>
     internal static bool IsRollbackUnnecessary(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        step.IsDryRun || KubeStepRules.ReadsSecrets(step) || TargetCommandRules.IsUnprovenRead(step, profile, data) || (!IsUnprovable(step)
+        step is { IsDryRun: true } or { Database.IsDump: true }
+        || KubeStepRules.ReadsSecrets(step) || TargetCommandRules.IsUnprovenRead(step, profile, data) || (!IsUnprovable(step)
             && LeavesNothingToUndo((PolicyQuestion.ForStep(step, profile) with { BecomeUser = null }).AnalyzeCommand(data), data));
 
-    /// <summary>An automatic preview needs no proof, because the worker prevents every change. In a database, it writes and rolls back.</summary>
-    private static bool IsHarmlessPreview(PlannedStep step) => step is { IsDryRun: true, CapturesRows: false };
+    /// <summary>An automatic preview and a dump need no proof, because the worker prevents every change. A preview of rows does write.</summary>
+    private static bool IsHarmless(PlannedStep step) => step is { IsDryRun: true, CapturesRows: false } or { Database.IsDump: true };
 
     /// <summary>Returns whether the program neither reads nor changes anything outside its shell.</summary>
     internal static bool StaysInShell(string program) => NonInspectingPrograms.Contains(program) || ShellLocalBuiltins.Contains(program);

@@ -105,7 +105,7 @@ internal static class AdHocCommandValidator
 
     private static (string Name, RawNode? Value) ToCommandField(StepCommand command, AdHocCommand source)
     {
-        if (source.Database is not null)
+        if (AdHocRunbookBuilder.HasSql(source))
             return (DatabaseStepFields.SqlField, ToNode(command.Argv[0]));
         return ("command", command.Shell ? ToNode(command.Argv[0]) : ToNode(command.Argv));
     }

@@ -4,6 +4,7 @@ using Cavra.Actors.Hosts.Copying;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Hosts.Prompts;
 using Cavra.Actors.Runbooks.Databases;
+using Cavra.Actors.Runbooks.Databases.Dumps;
 using Cavra.Actors.Runbooks.Loading;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Pages;
@@ -58,7 +59,7 @@ public static class AdHocRunbookBuilder
         };
         if (command.Folder is { } folder)
             step = step with { Folder = new(folder.Name, folder.Size, folder.Sha256), Cwd = StepFolder.CopyPath };
-        if (command.Copy is { IsOutput: false, Export: null } copy)
+        if (command.Copy is { IsOutput: false, Export: null, IsImport: false } copy)
             step = step with { Command = new() { Argv = FileCopyCommand.ListArguments(copy) } };
         return step;
     }
@@ -67,9 +68,9 @@ public static class AdHocRunbookBuilder
     /// <param name="prepareText">Converts the text of the command and of its rollback.</param>
     private static RunbookStep CreateStep(AdHocCommand command, Func<string, string> prepareText)
     {
-        var isSql = command.Database is not null;
-        var hosts = isSql || command.Hosts.IsDefault ? [] : command.Hosts;
-        var defaultTimeout = isSql ? DatabaseStepFields.DefaultTimeout : RunbookStep.DefaultTimeout;
+        var isSql = HasSql(command);
+        var hosts = command.Database is not null || command.Hosts.IsDefault ? [] : command.Hosts;
+        var defaultTimeout = GetDefaultTimeout(command);
         var step = new RunbookStep
         {
             Name = FormatName(GetTitleText(command)),
@@ -96,6 +97,16 @@ public static class AdHocRunbookBuilder
             },
         };
         return ToLiteralDirectory(command.Cwd) is { } directory ? step with { Cwd = ShortFormExpander.ExpandTimestamp(directory) } : step;
+    }
+
+    /// <summary>Returns whether the command's text is SQL. A database also takes a dump.</summary>
+    internal static bool HasSql(AdHocCommand command) => command.Database is not null && !DumpCommand.IsDump(command.Text);
+
+    private static TimeSpan GetDefaultTimeout(AdHocCommand command)
+    {
+        if (command.Database is null)
+            return RunbookStep.DefaultTimeout;
+        return HasSql(command) ? DatabaseStepFields.DefaultTimeout : DumpCommand.DefaultTimeout;
     }
 
     private static RunbookStep MarkRollback(RunbookStep step, AdHocCommand command)
@@ -129,7 +140,7 @@ public static class AdHocRunbookBuilder
     /// <summary>A notebook's block runs as it would in a terminal: in its own shell, and without stopping at the first failure.</summary>
     private static StepCommand ToStepCommand(string text, AdHocCommand source)
     {
-        if (source.Database is not null)
+        if (HasSql(source))
             return new() { Argv = [text] };
         if (FileEditCommand.Parse(text) is not null)
             return new() { Argv = [text], Shell = true };

@@ -11,6 +11,9 @@ public static class DatabaseExtensions
 
     public static SqlEngine GetEngine(this PlannedDatabase database) => SqlEngines.ForUrl(database.Url);
 
+    /// <summary>Returns the name that the database has on its server.</summary>
+    public static string GetServerName(this PlannedDatabase database) => Uri.UnescapeDataString(new Uri(database.Url).AbsolutePath.TrimStart('/'));
+
     /// <summary>Returns the server as <c>host:port</c>.</summary>
     public static string FormatEndpoint(this PlannedDatabase database) =>
         string.Create(CultureInfo.InvariantCulture, $"{new Uri(database.Url).Host}:{database.ToHost().Port}");

@@ -3,6 +3,7 @@ using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
@@ -41,6 +42,7 @@ internal sealed class DatabaseKind : ITargetKind
             Users = databases.Select(database => SqlExplainScript.SelectLogin(step.Command, database).User),
             Destinations = databases.Select(ToDestination),
             SshHosts = databases.Select(database => database.ToHost()),
+            Capabilities = step.Database is { IsDump: true, Jump: not null } ? [SshConnector.Capability] : [],
         };
     }
 

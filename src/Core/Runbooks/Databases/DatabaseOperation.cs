@@ -11,4 +11,5 @@ public enum DatabaseOperation
     Replication,
     Cascades,
     Users,
+    Dumps,
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Dumps;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
@@ -29,7 +30,7 @@ internal static class DatabaseStepFields
 
     public static readonly StepField Database = StepField.CreateStringField(
         DatabaseField,
-        new TextShape("The name of the database that receives 'sql'. The database must be in the inventory.", 200),
+        new TextShape("The database of the inventory that receives 'sql', or that the step's pg_dump or mysqldump reads.", 200),
         s => s.Database,
         (s, v) => s.Database = v) with
     {
@@ -72,21 +73,22 @@ internal static class DatabaseStepFields
     {
         if (!HasSql(step))
             step.Database = reader.GetString(DatabaseField);
+        if (DumpStepFields.IsDump(step))
+            DumpStepFields.RemoveInapplicableDefaults(step, reader);
     }
 
     public static bool HasSql(RunbookStep step) => StepConnectorRegistry.FindByName(step.Connector) is { RequiresDatabase: true };
 
     public static bool HasSql(PlannedStep step) => StepConnectorRegistry.FindForStep(step) is { RequiresDatabase: true };
 
-    public static IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)
-    {
-        if (step.Database is not null && !HasSql(step))
-            yield return (DatabaseField, "A step with a database takes `sql` instead of `command`.");
-    }
+    public static IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step) =>
+        DumpStepFields.IsDump(step) ? DumpStepFields.ValidateStep(step) : [];
 
     /// <summary>Returns what approvers must know about how the SQL runs.</summary>
     public static IEnumerable<NamedValue> ListNotices(PlannedStep step)
     {
+        if (step is { Database.IsDump: true, Copy: null })
+            yield return new("dump", "the file stays on the worker, unmasked, and the run's later steps can read it");
         if (step.Database is { CanCommitBatches: true })
             yield return new("batches", "the SQL can commit part of its work before it ends");
         if (step is not { Database: { OwnerRole: { } owner, CanWrite: true } database, CapturesRows: false })

@@ -1,7 +1,9 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Databases.Dumps;
 using Cavra.Actors.Runbooks.Databases.Engines;
+using Cavra.Actors.Runbooks.Databases.Imports;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Model;
@@ -29,11 +31,8 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
         RefusalCause? cause = null;
         if (step.Database is { } name && Resolve(InputSubstitution.SubstituteInputs(name, inputs), ref problem, out cause) is { } database)
         {
-            database = database with { CanWrite = NeedsWriter(planned, step, database.GetEngine()), MaxRows = step.MaxRows };
-            database = database with { Secrets = step.SqlSecrets, HasRewrittenQuotes = step.HasRewrittenQuotes };
-            database = database with { CanCommitBatches = CanCommitBatches(planned with { Database = database }) };
-            problem ??= ValidateExport(planned, database) ?? SqlSecretReferences.FindProblem(planned, database) ?? ValidateStep(planned, database);
-            problem ??= ValidateQuotes(planned, database);
+            database = DumpStepFields.IsDump(step) ? database with { IsDump = true } : DescribeSql(planned, step, database);
+            problem ??= database.IsDump ? ValidateDump(planned, database) : ValidateSql(planned, database);
             planned = planned with { Database = database, Credentials = ListCredentials(planned, database) };
         }
 
@@ -41,6 +40,22 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
             problems.Set(planned.Number, problem, cause);
         return planned;
     }
+
+    private static PlannedDatabase DescribeSql(PlannedStep planned, RunbookStep step, PlannedDatabase database)
+    {
+        database = database with { CanWrite = NeedsWriter(planned, step, database.GetEngine()), MaxRows = step.MaxRows };
+        database = database with { Secrets = step.SqlSecrets, HasRewrittenQuotes = step.HasRewrittenQuotes };
+        return database with { CanCommitBatches = CanCommitBatches(planned with { Database = database }) };
+    }
+
+    private static string? ValidateDump(PlannedStep planned, PlannedDatabase database) =>
+        DumpCommand.Parse(planned.Command.Argv, out var problem)?.FindProblem(database, isDownload: planned.Copy is not null) ?? problem;
+
+    private static string? ValidateSql(PlannedStep planned, PlannedDatabase database) => ValidateExport(planned, database)
+        ?? SqlSecretReferences.FindProblem(planned, database)
+        ?? ValidateStep(planned, database)
+        ?? ValidateQuotes(planned, database)
+        ?? SqlImportValidator.FindProblem(planned, database);
 
     /// <summary>A query that calls an unknown function stays a read, unless its author treats it as a change.</summary>
     private static bool NeedsWriter(PlannedStep planned, RunbookStep step, SqlEngine engine)
@@ -117,7 +132,7 @@ internal sealed class DatabaseStepPlanner(PlanningRequest request, IReadOnlyDict
     private string? ValidateCredential(StepCredential credential) => _databases.Values
         .Where(d => d.Environment == _environment && (d.ReadCredential == credential.Id || d.WriteCredential == credential.Id))
         .Select(d => $"The credential {credential.Id} belongs to the database {d.Name} and is never passed to commands. "
-            + $"Use `database: {d.Name}` with `sql`, or give the step a credential of its own.")
+            + $"Use `database: {d.Name}` with `sql` or a dump, or give the step a credential of its own.")
         .FirstOrDefault();
 
     private PlannedDatabase? Resolve(string name, ref string? problem, out RefusalCause? cause)

@@ -9,7 +9,7 @@ public static class SqlClientCommands
     public const string Summary = @"\d, \dt, \di, \dv, \ds, \df, \dn, \du, \dp, \dx, \dconfig, \l, \sf and \sv";
 
     public const string UnknownMessage =
-        $@"Cavra does not know this backslash command. Write SQL, or one of {Summary} on a line of its own. To export rows, send \copy ... TO 'FILE' on its own with `cavra sql`.";
+        $@"Cavra does not know this backslash command. Write SQL, or one of {Summary} on a line of its own. To import or export a file, send one \copy with `cavra sql`.";
 
     /// <summary>Replaces each command with its SQL, and removes those that only format output. Returns null if one is unknown.</summary>
     public static string? Translate(string text, SqlEngine engine)

@@ -21,6 +21,8 @@ public sealed record SqlEffect(long? Rows, ImmutableArray<string>? Tables)
     {
         if (step.Database is not { } database || SqlScript.IsCheck(step.Command))
             return new(0, []);
+        if (database.IsDump)
+            return new(0, null);
         var named = step.Undo is null ? FindNamedTables(step, database.GetEngine()) : [];
         if (!database.CanWrite || step.Outputs is { IsDefault: false } and [{ Ignore.IsDefault: false }])
             return new(0, named);

@@ -14,7 +14,7 @@ internal sealed class SqlInputTypePlanner(PlanningRequest request, IReadOnlyDict
 {
     public RunbookStep AddInputTypes(RunbookStep step)
     {
-        if (step.Database is not { } name)
+        if (step.Database is not { } name || !DatabaseStepFields.HasSql(step))
             return StepConnectorRegistry.FindByName(step.Connector) is { HasSqlArguments: true } ? RewriteCommands(step, MarkConnectorCommand) : step;
         if (request.Inventory.Get<InventoryDatabase>().GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is not { } database)
             return step;

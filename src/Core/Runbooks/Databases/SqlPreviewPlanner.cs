@@ -10,6 +10,9 @@ internal sealed class SqlPreviewPlanner : IPreviewPlanner
 {
     private static readonly StepCommand CheckCommand = new() { Argv = [SqlScript.PrecheckCommand] };
 
+    /// <summary>The check reads the whole file to count its rows.</summary>
+    private static readonly TimeSpan ImportCheckTimeout = TimeSpan.FromMinutes(10);
+
     /// <summary>Returns the numbered step that checks all SQL of a request with <c>"diff": true</c> before the first command, or null.</summary>
     /// <param name="plan">The plan of <paramref name="commands"/> without that step.</param>
     public static RunbookStep? CreateCheckStep(ImmutableArray<RunbookStep> commands, SessionPlan plan)
@@ -34,7 +37,7 @@ internal sealed class SqlPreviewPlanner : IPreviewPlanner
             Connector = PlannedDatabase.ConnectorName,
             Database = database,
             Command = CheckCommand,
-            Timeout = DatabaseStepFields.DefaultTimeout,
+            Timeout = commands.Any(step => step.Copy is { IsImport: true }) ? ImportCheckTimeout : DatabaseStepFields.DefaultTimeout,
         };
     }
 
@@ -44,6 +47,8 @@ internal sealed class SqlPreviewPlanner : IPreviewPlanner
 
     public PlannedStep? PlanPreview(PlannedStep step, PreviewContext context)
     {
+        if (step.Database is { IsDump: true })
+            return null;
         var isSchemaKnown = !context.IsEstimate || context.EarlierChanges.All(KeepsSchema);
         if (CanShowRows(step) && context.CanRead(step.Command))
             return step with { Inspection = new() { Command = step.Command, IsBinding = isSchemaKnown } };

@@ -2,6 +2,7 @@ using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases.Engines;
+using Cavra.Actors.Runbooks.Databases.Imports;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 
@@ -16,6 +17,8 @@ public static class SqlScript
     public const string PrecheckCommand = @"\check";
 
     public const string PrecheckStepId = "sql_check";
+
+    private const string CopyMessage = @"COPY cannot use STDIN or STDOUT here. To import or export a file, use \copy in `cavra sql`.";
 
     /// <summary>Returns whether the command is one of Cavra's own checks, which log in as both users and read no rows.</summary>
     public static bool IsCheck(StepCommand command) => command.Argv is [PlannedDatabase.CheckCommand or PrecheckCommand];
@@ -39,7 +42,8 @@ public static class SqlScript
     /// <summary>Returns the statements with the server's own placeholders. If the text is invalid, returns none and sets the message.</summary>
     public static ImmutableArray<SqlStatement> Parse(StepCommand command, SqlEngine engine, out string? problem)
     {
-        var statements = SqlTransactionBlock.Unwrap(Split(command, engine, out var tokens), engine);
+        var statements = SqlTransactionBlock.Unwrap(Split(command, engine, out var tokens), engine)
+            .ConvertAll(each => SqlImport.ReadMarked(each, engine));
         problem = FindProblem(command, tokens, statements, engine);
         return problem is null ? [.. statements.Select(statement => SqlParameterTypes.ReadMarkers(statement, engine))] : [];
     }
@@ -87,7 +91,7 @@ public static class SqlScript
             return "An input is sent as a parameter, so it must stand for a whole value. "
                 + "It cannot be part of a string, name or comment. To build a string, use || or concat().";
         if (statements.Exists(s => GetKeywords(s, engine) is ["copy", .. var words] && (words.Contains("stdin") || words.Contains("stdout"))))
-            return "COPY cannot use STDIN or STDOUT here. Use INSERT, or export rows with \\copy in `cavra sql`.";
+            return command.Argv[0].Contains(SqlImport.Marker, StringComparison.Ordinal) ? SqlImport.Usage : CopyMessage;
         if (GetKeywords(statements[^1], engine) is ["rollback"])
             return "A step is one transaction, and only reads can end in ROLLBACK. To see how a change would run, use EXPLAIN.";
         if (!statements.Exists(statement => ControlsTransaction(GetKeywords(statement, engine))))

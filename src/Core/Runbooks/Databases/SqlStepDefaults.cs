@@ -1,4 +1,5 @@
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Dumps;
 using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Inputs.Secrets;
@@ -20,6 +21,8 @@ internal sealed class SqlStepDefaults(PlanningRequest request, IReadOnlyDictiona
 
     private RunbookStep CompleteStep(RunbookStep step)
     {
+        if (DumpStepFields.IsDump(step))
+            return step with { Command = DumpStepFields.ToArguments(step.Command) };
         if (step is not { Database: { } name, Undo: null, Command.Argv: [var sql] })
             return step;
         if (request.Inventory.Get<InventoryDatabase>().GetValueOrDefault(InputSubstitution.SubstituteInputs(name, inputs)) is not { } database)

@@ -32,7 +32,8 @@ internal sealed record PreviewContext
     /// <summary>Returns whether a step that does not run on hosts is known in full at its approval, runs once, and has no other preview.</summary>
     public bool CanBindSingleTarget(PlannedStep step, RunbookStep source) =>
         Request.CanBindPreview(source) && !IsApprovedLate && source.Wave is null
-        && step is { Preview: null, Undo: null, Loop: null, Copy: null, IsCleanup: false, Template: null or { Command: null, Cwd: null } };
+        && step.Copy is null or { IsImport: true }
+        && step is { Preview: null, Undo: null, Loop: null, IsCleanup: false, Template: null or { Command: null, Cwd: null } };
 }
 
 internal enum UserSwitch

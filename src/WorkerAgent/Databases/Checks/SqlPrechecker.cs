@@ -5,7 +5,9 @@ using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
+using Cavra.Actors.WorkerAgent.Databases.Dumps;
 using Cavra.Actors.WorkerAgent.Databases.Impact;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Checks;
@@ -68,6 +70,8 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
 
     private async Task<StepExecutionResult> CompleteAsync(string summary, List<PlannedStep> steps, CancellationToken cancellationToken)
     {
+        foreach (var step in steps)
+            summary += await DescribeTransferAsync(step, cancellationToken);
         var impact = await SqlImpactReporter.DescribeAsync(context, steps, cancellationToken);
         // Above a warning, "no problems found" would read like an all-clear.
         if (impact.HasWarning)
@@ -78,11 +82,16 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
         };
     }
 
+    /// <summary>Checks a dump, or counts the rows of an import.</summary>
+    private Task<string> DescribeTransferAsync(PlannedStep step, CancellationToken cancellationToken) => step.Database is { IsDump: true }
+        ? new DumpRunner(context, step.Command, isDownload: step.Copy is not null).CheckAsync(cancellationToken)
+        : ImportFile.DescribeAsync(context.Invocation.Step, step, cancellationToken);
+
     private async Task<string?> FindProblemAsync(List<PlannedStep> steps, CheckScope scope, CancellationToken cancellationToken)
     {
         try
         {
-            foreach (var step in steps)
+            foreach (var step in steps.Where(each => each.Database is not { IsDump: true }))
             {
                 var subject = steps.Count == 1 ? "the SQL" : $"“{step.Name}”";
                 (var failure, scope) = await CheckCommandAsync(step, step.Command, scope, subject, cancellationToken);

@@ -25,13 +25,16 @@ internal abstract class DatabaseConnectionFactory(StepExecution step, DatabaseLo
 
     internal bool VerifiesServer => Options.Tls >= TlsMode.VerifyCa;
 
+    /// <summary>The password in the memory of its lease.</summary>
+    internal ReadOnlyMemory<byte> PasswordBytes => step.Credentials.First(file => file.Id == login.Credential).Content.TrimEnd("\r\n"u8);
+
     protected StepExecution Step => step;
 
     protected DatabaseRoute Route => route;
 
     protected PlannedDatabase Database => step.Planned!.Database!;
 
-    private SqlUrlOptions Options => field ??= SqlUrlOptions.Parse(Database.Url, Database.GetEngine(), out _)! switch
+    internal SqlUrlOptions Options => field ??= SqlUrlOptions.Parse(Database.Url, Database.GetEngine(), out _)! switch
     {
         { Tls: < TlsMode.VerifyCa } options when Database.CertificateAuthority is not null => options with { Tls = TlsMode.VerifyFull },
         var options => options,

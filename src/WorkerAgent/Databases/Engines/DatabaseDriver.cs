@@ -4,6 +4,7 @@ using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Databases.Checks;
+using Cavra.Actors.WorkerAgent.Databases.Dumps;
 using Cavra.Actors.WorkerAgent.Databases.Impact;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -17,6 +18,9 @@ internal abstract class DatabaseDriver
 
     /// <summary>Null if approvals do not describe changes to schemas, sessions and settings.</summary>
     internal virtual IImpactRules? Impact => null;
+
+    /// <summary>Null unless the engine has <see cref="SqlEngine.Dumps"/>.</summary>
+    internal virtual DumpProgram? Dumps => null;
 
     /// <summary>Whether a change can be run and rolled back only to count its rows.</summary>
     internal virtual bool CanCountRows => false;

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 using Cavra.Actors.WorkerAgent.Hosts.Copying;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Engines;
@@ -36,6 +37,10 @@ internal abstract class StatementAdapter
 
     /// <summary>Returns a warning if the server may have hidden rows from the transaction, or null.</summary>
     internal virtual Task<string?> FindHiddenRowsWarningAsync(CancellationToken cancellationToken) => Task.FromResult<string?>(null);
+
+    /// <summary>Adds the rows of the file to its table, and returns their number.</summary>
+    internal virtual Task<long> ImportAsync(ImportFile file, CancellationToken cancellationToken) =>
+        throw new ImportException("this worker cannot import files into this database");
 
     /// <summary>Runs the step's settings, and has the server format the rows. Returns false, and does nothing, if it cannot.</summary>
     internal virtual Task<bool> TryExportAsync(

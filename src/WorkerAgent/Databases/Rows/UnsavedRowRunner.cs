@@ -5,6 +5,7 @@ using Cavra.Actors.WorkerAgent.Changes;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Databases.Checks;
 using Cavra.Actors.WorkerAgent.Databases.Engines;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Rows;
@@ -101,6 +102,8 @@ internal sealed class UnsavedRowRunner(DatabaseStepContext context, UnsavedChang
         var change = FindChange(_step);
         if (direct is not null && change.Inspection is { IsEstimate: true })
             bound = $"The SQL now changes {RowChangeReporter.FormatCount(total)}.";
+        if (direct is null)
+            bound = await ImportFile.DescribeAsync(_step, change, cancellationToken) + bound;
         var wantsUndo = change.SavesChanges;
         if (!wantsUndo)
             label = $"The rows are not shown: {unsaved.Reason}";

@@ -97,7 +97,7 @@ internal sealed class CommandStarter(
         CommandInvocation invocation, PlannedHost server, CancellationToken cancellationToken)
     {
         var call = new ConnectorCall(invocation.Step.Planned!, new() { Argv = ["true"] }, server, ConnectorCallFactory.CreateNonce());
-        var launch = StepConnectorRegistry.GetForStep(call.Step).CreateLaunch(call);
+        var launch = StepConnectorRegistry.FindByName(StepConnectorRegistry.DefaultWithHosts)!.CreateLaunch(call);
         var network = await targets.ResolveTargetsAsync(launch.Network, cancellationToken);
         var (certified, request) = await PrepareSandboxAsync(invocation, launch, call, network, cancellationToken);
         return new(server.Address, IPAddress.None, server.Port)

@@ -32,7 +32,7 @@ internal abstract record CommandFields : IApiRequest
     [Name(MaxNameLength), Description("The default Kubernetes namespace. The command cannot change anything outside this namespace")]
     public string? Namespace { get; init; }
 
-    [Name(MaxNameLength), Description("The database that receives the command and its rollback as SQL")]
+    [Name(MaxNameLength), Description("The database that receives the command and its rollback as SQL, or that pg_dump or mysqldump reads")]
     public string? Database { get; init; }
 
     [Name(TargetReference.MaxLength), Description("The cloud that the command uses, as cloud/NAME")]

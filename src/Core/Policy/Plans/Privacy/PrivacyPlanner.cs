@@ -46,6 +46,8 @@ public static class PrivacyPlanner
                 step = step with { HasPrivateFiles = readsPrivateData || hasUnkeptData || rules.Exists(rule => rule.UsesPrivileges) };
             steps[index] = (step, source);
         }
+
+        MarkDumps(steps);
     }
 
     /// <summary>Hides a run from viewers if a person has typed it, and it only reads private data. Its output then needs no masks.</summary>
@@ -73,6 +75,17 @@ public static class PrivacyPlanner
         foreach (var step in gate.StepNumbers.Select(number => steps[number - 1].Planned).Where(step => step.Privacy is not null))
             gate = gate with { Rules = [.. gate.Rules.Select(rule => rule with { Reason = PrivateValues.Hide(step.Terminal, rule.Reason) })] };
         return gate;
+    }
+
+    /// <summary>Every later step on the worker can print or keep the dump's file.</summary>
+    private static void MarkDumps(List<(PlannedStep Planned, RunbookStep Step)> steps)
+    {
+        foreach (var (step, source) in steps.SkipWhile(entry => entry.Planned is not { Database.IsDump: true }).ToList())
+        {
+            var seesWorkFolder = StepConnectorRegistry.GetForStep(step) is { RunsOnWorker: true } or { UsesWorkFolderWithHosts: true };
+            if (seesWorkFolder && step is { Omitted: null, Ask: null })
+                steps[step.Number - 1] = (step with { HasPrivateOutput = true, HasPrivateFiles = !step.Keep.IsDefaultOrEmpty }, source);
+        }
     }
 
     /// <summary>A written rollback or preview prints into the same step.</summary>

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases.Dumps;
 
 namespace Cavra.Actors.Runbooks.Databases.Engines;
 
@@ -35,4 +36,7 @@ public abstract class SqlEngine
 
     /// <summary>Null if admins must create the users without help.</summary>
     public virtual IGrantWriter? Grants => null;
+
+    /// <summary>Null if workers cannot dump the engine's databases.</summary>
+    public virtual DumpRules? Dumps => null;
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases.Imports;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 namespace Cavra.Actors.Runbooks.Databases.Engines;
@@ -33,6 +34,13 @@ public class SqlScriptRules
     /// <summary>Returns why the export's options are not supported, or null. The worker itself writes only plain CSV.</summary>
     public virtual string? ValidateExport(SqlExport export) =>
         export.IsPlainCsv ? null : "In this database, an export takes only the options CSV or CSV HEADER.";
+
+    /// <summary>Returns why the import's options are not supported, or null.</summary>
+    public virtual string? ValidateImport(ImportFormat format) => "This database cannot import files.";
+
+    /// <summary>Returns a valid statement with the import's table, columns and kind of effect.</summary>
+    public virtual string FormatImportAsInsert(SqlImport import) =>
+        $"INSERT INTO {import.Target} SELECT {string.Join(", ", import.Columns.DefaultIfEmpty("*"))} FROM {import.Table} WHERE 1 = 0";
 
     /// <summary>Returns why a dry run of <c>connector: sql</c> could not roll the statement back, or null.</summary>
     public virtual string? ValidateDryRun(string statement) => $"This database does not support {SqlStepRequest.DryRunOption}.";

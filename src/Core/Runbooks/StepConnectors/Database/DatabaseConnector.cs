@@ -61,8 +61,8 @@ public sealed class DatabaseConnector : StepConnector
     /// <inheritdoc/>
     internal override string DescribeFinishedWork(string location) => "the database has finished the statement";
 
-    /// <summary>Describes the logins to the database's jump hosts, which are the step's only processes.</summary>
-    public override ConnectorLaunch CreateLaunch(ConnectorCall call) => new SshConnector().CreateLaunch(call);
+    /// <inheritdoc/>
+    public override ConnectorLaunch CreateLaunch(ConnectorCall call) => throw new NotSupportedException("a database step starts no program");
 
     /// <inheritdoc/>
     internal override IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)

@@ -1,6 +1,7 @@
 using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Databases.Engines;
+using Cavra.Actors.Runbooks.Databases.Imports;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
@@ -9,6 +10,9 @@ public sealed record SqlStatement(string Text, ImmutableArray<string> Values)
 {
     /// <summary>The declared type of each value. Empty if all are text.</summary>
     public ImmutableArray<InputType> Types { get; init; } = [];
+
+    /// <summary>The import that a worker must run instead of the text, which is only a placeholder. Null for any other statement.</summary>
+    public SqlImport? Import { get; init; }
 }
 
 /// <summary>

@@ -3,7 +3,9 @@ using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Databases.Engines.MySql;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.WorkerAgent.Databases.Checks;
+using Cavra.Actors.WorkerAgent.Databases.Dumps;
 using Cavra.Actors.WorkerAgent.Databases.Impact;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
 using MySqlConnector;
@@ -20,6 +22,8 @@ internal sealed class MySqlDriver : DatabaseDriver
     internal override SqlEngine Engine => MySqlEngine.Instance;
 
     internal override IImpactRules Impact { get; } = new MySqlImpactRules();
+
+    internal override DumpProgram Dumps { get; } = new MySqlDumpProgram();
 
     internal override SqlSession CreateSession(SqlStepRequest call) => new MySqlSession(call);
 
@@ -62,6 +66,15 @@ internal sealed class MySqlDriver : DatabaseDriver
     internal override SqlStatement BindSecrets(SqlStatement statement, SqlSecretValues secrets) => MySqlSecrets.Bind(statement, secrets);
 
     internal override IEnumerable<string> ListSecretForms(string value) => MySqlSecrets.ListForms(value);
+
+    internal override async Task<ImmutableArray<SqlStatement>> PrepareRowChangeAsync(DatabaseStepContext context, CancellationToken cancellationToken)
+    {
+        var statements = context.Statements;
+        if (statements.FirstOrDefault(each => each.Import is not null) is not { } original)
+            return statements;
+        var importer = new MySqlImporter(ImportFile.ForStep(context.Invocation.Step, original.Import!));
+        return statements.Replace(original, await importer.ToStatementAsync(cancellationToken) ?? original with { Import = null });
+    }
 
     private static SqlErrorKind Classify(int number) => number switch
     {

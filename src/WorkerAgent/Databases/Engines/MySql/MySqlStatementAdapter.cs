@@ -2,6 +2,7 @@ using System.Data.Common;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Databases.Engines.MySql;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Engines.MySql;
 
@@ -27,6 +28,9 @@ internal sealed class MySqlStatementAdapter(DatabaseStepContext context, SqlSess
     /// <summary>Otherwise the client library would write the values into the text.</summary>
     internal override Task PrepareAsync(DbCommand command, CancellationToken cancellationToken) =>
         command.Parameters.Count == 0 ? Task.CompletedTask : command.PrepareAsync(cancellationToken);
+
+    internal override Task<long> ImportAsync(ImportFile file, CancellationToken cancellationToken) =>
+        new MySqlImporter(file).ImportAsync(session, cancellationToken);
 
     internal override string? FindReadNote() => context.Statements.Any(ListsPrograms)
         ? $"Note: the server hides triggers, routines and events from {context.Connections.User} unless it has a privilege on them."

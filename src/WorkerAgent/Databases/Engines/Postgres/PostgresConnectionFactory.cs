@@ -1,6 +1,7 @@
 using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.WorkerAgent.Databases.Engines.Postgres.Rows;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
 using Npgsql;
@@ -27,6 +28,7 @@ internal sealed class PostgresConnectionFactory(StepExecution step, DatabaseLogi
             StatementTimeout = options.Timeout,
             IsHurried = options.IsHurried,
             MaxResultRows = options.MaxResultRows,
+            OpenImport = import => ImportFile.ForStep(Step, import),
         };
 
     public override async ValueTask DisposeAsync()

@@ -4,6 +4,7 @@ using Cavra.Actors.Runbooks.Databases.Engines;
 using Cavra.Actors.Runbooks.Databases.Engines.Postgres;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.WorkerAgent.Databases.Checks;
+using Cavra.Actors.WorkerAgent.Databases.Dumps;
 using Cavra.Actors.WorkerAgent.Databases.Impact;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -37,6 +38,8 @@ internal sealed class PostgresDriver : DatabaseDriver
     internal override SqlEngine Engine => PostgresEngine.Instance;
 
     internal override IImpactRules Impact { get; } = new PostgresImpactRules();
+
+    internal override DumpProgram Dumps { get; } = new PostgresDumpProgram();
 
     internal override bool CanCountRows => true;
 

@@ -35,5 +35,8 @@ internal static class PostgresErrors
             yield return $"DETAIL:  {detail}";
         if (error.Hint is { } hint)
             yield return $"HINT:  {hint}";
+        // It names the line and the column of an imported file.
+        if (error.Where is { } context && context.StartsWith("COPY ", StringComparison.Ordinal))
+            yield return $"CONTEXT:  {context}";
     }
 }

@@ -26,7 +26,8 @@ internal sealed class PostgresSession(SqlStepRequest call, NpgsqlConnection? con
         "SELECT set_config(name, $1, false) FROM pg_settings WHERE name = $2 AND setting::int NOT BETWEEN 1 AND $1::int AND pg_backend_pid() = $3";
 
     private const string RowSecuritySql = """
-        SELECT c.oid::regclass::text FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace, string_to_array($1, chr(10)) names
+        SELECT c.oid::regclass::text FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace,
+            string_to_array($1, chr(10)) names
         WHERE CASE WHEN relrowsecurity AND (nspname || '.' || relname = ANY (names) OR (relname = ANY (names) AND pg_table_is_visible(c.oid)))
             THEN pg_catalog.row_security_active(c.oid) END
         ORDER BY 1 LIMIT 10
@@ -67,7 +68,7 @@ internal sealed class PostgresSession(SqlStepRequest call, NpgsqlConnection? con
 
     internal override bool ReportsCommitReliably => true;
 
-    private NpgsqlConnection TypedConnection => (NpgsqlConnection)Connection;
+    internal NpgsqlConnection TypedConnection => (NpgsqlConnection)Connection;
 
     /// <inheritdoc/>
     internal override async Task BeginTransactionAsync(CancellationToken cancellationToken)

@@ -2,6 +2,7 @@ using System.Data.Common;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 using Cavra.Actors.WorkerAgent.Hosts.Copying;
 using Npgsql;
 
@@ -46,6 +47,9 @@ internal sealed class PostgresStatementAdapter(DatabaseStepContext context, Post
 
     internal override Task<string?> FindHiddenRowsWarningAsync(CancellationToken cancellationToken) =>
         PostgresStatementInspector.CheckRowSecurityAsync(session, cancellationToken);
+
+    internal override Task<long> ImportAsync(ImportFile file, CancellationToken cancellationToken) =>
+        PostgresImporter.ImportAsync(session.TypedConnection, file, isSaved: false, cancellationToken);
 
     internal override async Task<bool> TryExportAsync(
         SqlExport export, SqlStatementRunner runner, DownloadWriter download, CancellationToken cancellationToken)

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases.Dumps;
 
 namespace Cavra.Actors.Runbooks.Databases.Engines.MySql;
 
@@ -30,4 +31,6 @@ public sealed class MySqlEngine : SqlEngine
     public override SqlPromptRules Prompt { get; } = new MySqlPromptRules();
 
     public override IGrantWriter Grants { get; } = new MySqlGrantWriter();
+
+    public override DumpRules Dumps { get; } = new MySqlDumpRules();
 }

@@ -61,6 +61,12 @@ internal sealed class MySqlGrantWriter : IGrantWriter
             GRANT CREATE USER ON *.* TO {writer};
             GRANT SELECT ON {QuoteDatabase(url)}.* TO {writer} WITH GRANT OPTION;
             """,
+        DatabaseOperation.Dumps => $"""
+            -- dumps: see triggers, events and routines. The server shows the first two only to a user who could also create them.
+            GRANT TRIGGER, EVENT ON {QuoteDatabase(url)}.* TO {reader};
+            /*M! GRANT SELECT ON mysql.proc TO {reader} */;
+            /*!80020 GRANT SHOW_ROUTINE ON *.* TO {reader} */;
+            """,
         DatabaseOperation.Cascades => WriteCascades(url, writer),
         _ => $"""
             -- replication: start, stop and configure a replica, and purge binary logs.

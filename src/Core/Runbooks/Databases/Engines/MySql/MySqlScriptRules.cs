@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases.Imports;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 namespace Cavra.Actors.Runbooks.Databases.Engines.MySql;
@@ -27,6 +28,13 @@ internal sealed class MySqlScriptRules : SqlScriptRules
         statements.Any(statement => MySqlDelimiters.IsProgram(statement) && !statement.Contains(';'))
             ? "A semicolon ends the definition too early. Put it between the lines `DELIMITER //` and `DELIMITER ;`, and end it with //."
             : null;
+
+    /// <summary>The worker reads the values itself, and inserts them.</summary>
+    public override string? ValidateImport(ImportFormat format) =>
+        format is { IsCsv: true, HasServerOptions: false, EncodingName: "utf8" or "latin1" or "win1252" }
+            ? null
+            : "In this database, an import needs the option CSV. It can have HEADER, DELIMITER, QUOTE, ESCAPE, NULL, "
+                + "and the ENCODING UTF8, LATIN1 or WIN1252.";
 
     /// <summary>The server commits implicitly on most statements other than reads and changes to rows.</summary>
     public override string? ValidateDryRun(string statement) => RowStatementRegex.IsMatch(statement)

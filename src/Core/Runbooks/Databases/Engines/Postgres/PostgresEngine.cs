@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Sql;
+using Cavra.Actors.Runbooks.Databases.Dumps;
 
 namespace Cavra.Actors.Runbooks.Databases.Engines.Postgres;
 
@@ -31,4 +32,6 @@ public sealed class PostgresEngine : SqlEngine
     public override SqlPromptRules Prompt { get; } = new PostgresPromptRules();
 
     public override IGrantWriter Grants { get; } = new PostgresGrantWriter();
+
+    public override DumpRules Dumps { get; } = new PostgresDumpRules();
 }

@@ -133,6 +133,10 @@ internal sealed class PostgresGrantWriter : IGrantWriter
             \endif
             """,
         DatabaseOperation.Users => UsersScript,
+        DatabaseOperation.Dumps => """
+            -- dumps: read the tables and sequences of every schema. If a table has row-level security, the user also needs BYPASSRLS.
+            GRANT pg_read_all_data TO :"reader";
+            """,
         DatabaseOperation.Cascades => "-- cascades: PostgreSQL shows every foreign key, so this needs no further right.",
         _ => """
             -- replication: manage slots and pause replay. Where pg_hba.conf allows it, this user can then copy all of the server's data.

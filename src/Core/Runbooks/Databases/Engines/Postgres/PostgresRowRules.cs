@@ -15,7 +15,8 @@ internal sealed class PostgresRowRules : RowChangeRules
         + "The step can also have queries that call only known functions, and settings such as lock_timeout.";
 
     public override bool ChangesOnlyRows(string sql) => SqlScript.SplitText(sql, PostgresEngine.Instance) is [_, ..] statements
-        && statements.All(text => ReadOnlySqlParser.ChangesOnlyRows(text, SqlDialect.Postgres) || PostgresRowScript.IsSettingOrQuery(text));
+        && statements.All(text => ReadOnlySqlParser.ChangesOnlyRows(text, SqlDialect.Postgres)
+            || PostgresRowScript.IsSettingOrQuery(text) || PostgresStagingTable.IsCreatedBy(text));
 
     public override bool IsExtended(StepCommand command) =>
         SqlScript.Parse(command, PostgresEngine.Instance, out _).Any(statement => PostgresRowScript.IsSettingOrQuery(statement.Text));
@@ -30,6 +31,10 @@ internal sealed class PostgresRowRules : RowChangeRules
     private static bool IsRowChange(StepCommand command)
     {
         var statements = SqlScript.Parse(command, PostgresEngine.Instance, out _);
+        // A preview creates the table before it runs anything else, so no earlier statement may use its name.
+        var first = statements.FirstOrDefault(each => PostgresRowScript.FindSetting(each.Text) is null);
+        if (statements.Any(each => each.Import is not null) && PostgresStagingTable.IsCreatedBy(first!.Text))
+            statements = statements.Remove(first);
         return statements.Any(ChangesRows) && statements.All(each => ChangesRows(each) || PostgresRowScript.IsSettingOrQuery(each.Text));
     }
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Databases.Imports;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 namespace Cavra.Actors.Runbooks.Databases.Engines.Postgres;
@@ -15,6 +16,12 @@ internal sealed partial class PostgresScriptRules : SqlScriptRules
         SqlNamePattern.Parse(pattern, lowercasesNames: true) is { } parsed ? PostgresCatalogQueries.Find(command, parsed, isDetailed) : null;
 
     public override string? ValidateExport(SqlExport export) => null;
+
+    public override string? ValidateImport(ImportFormat format) => null;
+
+    /// <summary>Only <c>DEFAULT</c> is valid for every column, including an identity.</summary>
+    public override string FormatImportAsInsert(SqlImport import) =>
+        $"INSERT INTO {import.Target} VALUES ({string.Join(", ", Enumerable.Repeat("DEFAULT", Math.Max(1, import.Columns.Length)))})";
 
     public override string? ValidateDryRun(string statement) => FindTransactionEndKeyword(statement) is { } keyword
         ? $"{keyword} would end the transaction that {SqlStepRequest.DryRunOption} needs to roll back. Remove the statement."

@@ -11,18 +11,19 @@ internal sealed class RowCapture(RowTransaction transaction)
     private const int MaxVersions = 8 * RowLimits.MaxRows;
 
     // The last column marks what a comparison of rows cannot cover: catalogs, locks as for DDL, and tables that are foreign or newer than
-    // the snapshot.
+    // the snapshot. A temporary table ends with the connection, so it needs no undo.
     private const string CountersSql = """
         SELECT (pg_identify_object(c.tableoid, c.oid, 0)).identity,
             pg_stat_get_xact_tuples_inserted(c.oid) + pg_stat_get_xact_tuples_updated(c.oid),
             pg_stat_get_xact_tuples_deleted(c.oid) + pg_stat_get_xact_tuples_updated(c.oid),
             CASE WHEN c.oid < 16384 THEN 'catalog' END
         FROM pg_class c
-        WHERE relkind = 'r'
+        WHERE relkind = 'r' AND relnamespace <> pg_my_temp_schema()
             AND pg_stat_get_xact_tuples_inserted(c.oid) + pg_stat_get_xact_tuples_updated(c.oid) + pg_stat_get_xact_tuples_deleted(c.oid) > 0
         UNION ALL
         SELECT relation::regclass::text, 0, 0, 'lock' FROM pg_locks
         WHERE pid = pg_backend_pid() AND locktype = 'relation' AND mode NOT IN ('AccessShareLock', 'RowShareLock')
+            AND NOT EXISTS (SELECT FROM pg_class WHERE oid = relation AND relpersistence = 't')
             AND (mode <> 'RowExclusiveLock' OR (SELECT relkind = 'f' FROM pg_class WHERE oid = relation) IS NOT FALSE)
         """;
 

@@ -1,6 +1,8 @@
 using Cavra.Actors.Databases;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Runbooks.Databases.Imports;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Npgsql;
 
@@ -21,6 +23,9 @@ internal sealed class RowChangeSession(
 
     /// <inheritdoc cref="RowSessionOptions.IsHurried"/>
     internal bool IsHurried { get; init; }
+
+    /// <inheritdoc cref="RowConnection.OpenImport"/>
+    internal Func<SqlImport, ImportFile>? OpenImport { get; init; }
 
     public bool MayHaveCommitted { get; private set; }
 
@@ -119,7 +124,7 @@ internal sealed class RowChangeSession(
     private async Task<T> RunTransactionAsync<T>(Func<RowCapture, Task<T>> work)
     {
         while (_connections.Count < 2)
-            _connections.Add(new(await connect(cancellationToken), cancellationToken));
+            _connections.Add(new(await connect(cancellationToken), cancellationToken) { OpenImport = OpenImport });
         var started = time.GetTimestamp();
         var deadlocks = 0;
         for (var attempt = 1; ; attempt++)

@@ -1,7 +1,9 @@
 using System.Data;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks.Databases.Imports;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Wire;
+using Cavra.Actors.WorkerAgent.Databases.Imports;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Npgsql;
 using NpgsqlTypes;
@@ -11,6 +13,13 @@ namespace Cavra.Actors.WorkerAgent.Databases.Engines.Postgres.Rows;
 /// <summary>Exchanges values with PostgreSQL in its text format, which preserves every type exactly.</summary>
 internal sealed class RowConnection(NpgsqlConnection connection, CancellationToken cancellationToken) : IAsyncDisposable
 {
+    /// <summary>Returns the step's file for an import.</summary>
+    internal Func<SqlImport, ImportFile>? OpenImport { get; init; }
+
+    /// <inheritdoc cref="PostgresImporter.ImportAsync"/>
+    internal Task<long> ImportAsync(SqlImport import, bool isSaved) =>
+        PostgresImporter.ImportAsync(connection, OpenImport!(import), isSaved, cancellationToken);
+
     /// <summary>Runs Cavra's own statements, which semicolons separate, and returns the first value.</summary>
     internal async Task<string?> ExecuteAsync(string script)
     {

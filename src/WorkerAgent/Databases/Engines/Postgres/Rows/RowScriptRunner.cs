@@ -16,13 +16,15 @@ internal sealed class RowScriptRunner(RowTransaction transaction, IReadOnlyList<
 
     internal List<StatementResult> StatementResults { get; } = [];
 
-    /// <summary>Returns the statements that change rows.</summary>
+    /// <summary>Creates any temporary table, which the later statements need to be planned. Returns the statements that change rows.</summary>
     internal async Task<List<RowStatement>> PrepareAsync()
     {
         foreach (var (index, statement) in statements.Index())
         {
             if (PostgresRowScript.SetsSearchPath(statement.Text))
                 await _settings.ApplyAsync(statement);
+            else if (PostgresStagingTable.IsCreatedBy(statement.Text))
+                await transaction.Writer.ExecuteAsync(statement.Text, statement.Values);
             else if (!PostgresRowScript.IsSettingOrQuery(statement.Text))
                 _changes[index] = await SqlErrorReporter.TrackAsync(index, RowStatement.PrepareAsync(transaction, statement, maxResultRows > 0));
         }
@@ -60,7 +62,7 @@ internal sealed class RowScriptRunner(RowTransaction transaction, IReadOnlyList<
             return await change.ExecuteAsync(transaction.Writer);
         if (PostgresRowScript.FindSetting(statement.Text) is not null)
             await _settings.ApplyAsync(statement);
-        else
+        else if (!PostgresStagingTable.IsCreatedBy(statement.Text))
             QueryResults.Add(await transaction.Writer.QueryExcerptAsync($"Query {QueryResults.Count + 1}", statement.Text, statement.Values));
         return [];
     }
@@ -74,13 +76,13 @@ internal sealed class RowScriptRunner(RowTransaction transaction, IReadOnlyList<
             return keys;
         }
 
-        if (PostgresRowScript.FindSetting(statement.Text) is null)
+        if (PostgresRowScript.IsCheckingQuery(statement.Text))
         {
             StatementResults.Add(await transaction.Writer.QueryResultAsync(statement, maxRows));
             return [];
         }
 
-        await _settings.ApplyAsync(statement);
+        await ExecuteAsync(index, statement);
         StatementResults.Add(new());
         return [];
     }

@@ -32,7 +32,7 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
         foreach (var write in writes)
             targets.Add(await transaction.Tables.ReadAsync($"{ReadName(write, "Schema")}.{ReadName(write, "Relation Name")}"));
 
-        if (queries.Count > 1 || writes is not [var only] || only != queries[0]!["Plan"])
+        if (statement.Import is not null || queries.Count > 1 || writes is not [var only] || only != queries[0]!["Plan"])
             return new(statement, targets);
         var wrapped = statement with { Text = Wrap(statement.Text, only, targets[0], keepsResult) };
         return await IsValidAsync(transaction.Writer, wrapped) ? new(wrapped, targets, ReturnsKeys: true) : new(statement, targets);
@@ -43,13 +43,15 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
     {
         if (ReturnsKeys)
             return ExpandKeys(await EnforceLimitAsync(writer.QueryAsync(Statement.Text, Statement.Values)));
-        await writer.ExecuteAsync(Statement.Text, Statement.Values);
+        await (Statement.Import is null ? writer.ExecuteAsync(Statement.Text, Statement.Values) : ImportAsync(writer));
         return [];
     }
 
     /// <summary>Also returns the result that the statement would have had as it was written.</summary>
     internal async Task<(IEnumerable<string?[]> Keys, StatementResult Result)> ExecuteWithResultAsync(RowConnection writer, int maxRows)
     {
+        if (Statement.Import is not null)
+            return ([], new(await ImportAsync(writer)));
         if (!ReturnsKeys)
             return ([], await writer.QueryResultAsync(Statement, maxRows));
         var table = (await EnforceLimitAsync(writer.QueryResultAsync(Statement, int.MaxValue))).Table!;
@@ -69,6 +71,10 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
         };
         return (ExpandKeys(table.Rows), new(table.Rows.Length, returned));
     }
+
+    /// <summary>The rows of a temporary table are not saved, so it can have any number.</summary>
+    private Task<long> ImportAsync(RowConnection writer) =>
+        writer.ImportAsync(Statement.Import!, isSaved: !Targets[0].Name.StartsWith("pg_temp", StringComparison.Ordinal));
 
     private IEnumerable<string?[]> ExpandKeys(IEnumerable<string?[]> keys)
     {

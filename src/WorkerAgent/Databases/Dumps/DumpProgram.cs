@@ -1,0 +1,30 @@
+using Cavra.Actors.Runbooks.Databases.Dumps;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.WorkerAgent.Databases.Engines;
+
+namespace Cavra.Actors.WorkerAgent.Databases.Dumps;
+
+/// <summary>How a program in the sandbox connects to a step's database.</summary>
+/// <param name="AuthorityFile">The certificates that can sign the server's, or null if it is not verified.</param>
+internal sealed record DumpConnection(string Host, int Port, string Database, string User, SqlUrlOptions Options, string? AuthorityFile);
+
+/// <summary>The part of a dump that differs between engines.</summary>
+internal abstract class DumpProgram
+{
+    internal abstract string PasswordVariable { get; }
+
+    /// <summary>The Debian package that has the program.</summary>
+    internal abstract string Package { get; }
+
+    /// <param name="path">The program's file on this worker.</param>
+    internal abstract IEnumerable<string> ListArguments(string path, DumpCommand dump, DumpConnection connection);
+
+    internal virtual IEnumerable<KeyValuePair<string, string>> ListVariables(DumpConnection connection) => [];
+
+    /// <summary>Returns what the program would leave out without an error, or null.</summary>
+    internal virtual Task<string?> FindOmissionAsync(DumpCommand dump, SqlSession session, CancellationToken cancellationToken) =>
+        Task.FromResult<string?>(null);
+
+    /// <summary>Returns a line about what the dump cannot guarantee, or null.</summary>
+    internal virtual Task<string?> FindWarningAsync(SqlSession session, CancellationToken cancellationToken) => Task.FromResult<string?>(null);
+}
