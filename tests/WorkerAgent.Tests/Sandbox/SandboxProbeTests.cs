@@ -139,6 +139,18 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     }
 
     [Fact]
+    public async Task VerifyProfile_ProbeCannotStart_FailsWithTheLaunchersError()
+    {
+        var launcher = new MissingProbeLauncher(sandbox.Launcher);
+        var verifier = new SandboxVerifier(
+            launcher, sandbox.CreateWorkFolder(), "cavra-probe", false, sandbox.HasCgroups, TimeSpan.FromMinutes(10), TimeProvider.System);
+
+        await verifier.VerifyProfileAsync(SandboxProfile.FindByName("dev-flex")!);
+
+        verifier.Failures["dev-flex"].Failure.ShouldNotBeNull().ShouldMention("could not start ... /missing-probe");
+    }
+
+    [Fact]
     public void FirstFailure_ProbeEscapedBeforeTimeout_ReturnsThatProbe()
     {
         var profile = SandboxProfile.FindByName("prod-critical")!;
@@ -228,5 +240,17 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     {
         var names = SandboxProbeCatalog.GetProbesForProfile(profile).Select(probe => probe.Name);
         return profile.Required.Contains(SandboxControlNames.Cgroup) ? names.Append(SandboxProbeCatalog.CgroupProbeName) : names;
+    }
+
+    private sealed class MissingProbeLauncher(ISandboxLauncher real) : ISandboxLauncher
+    {
+        public string Description => real.Description;
+
+        public string ProgramPath => real.ProgramPath;
+
+        public StepUser? User => real.User;
+
+        public Task<SandboxedProcess> StartSandboxAsync(SandboxRequest request, CancellationToken cancellationToken) =>
+            real.StartSandboxAsync(request with { Argv = ["/missing-probe"] }, cancellationToken);
     }
 }

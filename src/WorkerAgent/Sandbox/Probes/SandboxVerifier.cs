@@ -125,6 +125,10 @@ internal sealed class SandboxVerifier(
             var texts = await Task.WhenAll(ReadLimitedTextAsync(process.Output), ReadLimitedTextAsync(process.Error));
             var exit = await process.Completion;
             var results = SandboxProbeProgram.ParseResults(profile, texts[0]).Concat(cgroupResults).ToImmutableArray();
+            if (exit.ExitCode is null && !timeoutCts.IsCancellationRequested && texts[1].Trim() is { Length: > 0 } startError)
+                return CreateFailedResult($"the sandbox test could not start: {startError}");
+            if (exit.ExitCode is null && !timeoutCts.IsCancellationRequested)
+                return CreateInconclusiveResult("the sandbox test was killed", results);
             if (exit.ExitCode is not { } exitCode)
                 return CreateInconclusiveResult($"the sandbox test did not finish within {ProbeTimeout.TotalSeconds:0} seconds", results);
             if (exitCode != 0)
