@@ -13,7 +13,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Schedules;
 
-/// <summary>Finds the schedules that lack a person: their owner, enough approvers, or an approver of their standing approval.</summary>
+/// <summary>Finds the schedules that lack their runbook, their owner, enough approvers, or an approver of their standing approval.</summary>
 public sealed class ScheduleBlockFinder(
     IScheduleReader schedules, IScheduleOwnerValidator owners, IGrantStore grants, ISubjectDirectory subjects, DeciderDirectory deciders,
     PlanAuthorizer access, IGrainFactory grains, TimeProvider time)
@@ -46,13 +46,22 @@ public sealed class ScheduleBlockFinder(
         if (await owners.GetDenialReasonAsync(tenant, schedule.Owner) is { } problem)
             return ForOwner(schedule, $"{char.ToUpperInvariant(problem[0])}{problem[1..]}.");
         var reply = await PlanAsync(tenant, schedule);
+        if (reply is { Plan: null, Problems: [var refusal, ..] } && ForRunbook(schedule, refusal) is { } missing) return missing;
         if (reply.Plan?.Gates.Any(gate => !gate.Automatic) != true) return null;
         var grant = await FindLatestGrantAsync(tenant, schedule, cancellationToken);
         var removed = grant?.Stop?.RemovedPerson;
-        var unmet = reply.Problems.Where(refusal => refusal.Code == ApiError.QuorumUnsatisfiable && refusal.Extra.ContainsKey("quorum"));
+        var unmet = reply.Problems.Where(each => each.Code == ApiError.QuorumUnsatisfiable && each.Extra.ContainsKey("quorum"));
         if (unmet.FirstOrDefault() is { } shortage)
             return ForQuorum(schedule, $"{shortage.Extra["quorum"]}", needsGrant: removed is not null);
         return removed is null ? null : ForGrant(schedule, $"{grant!.GrantId} ended when {removed} was disabled");
+    }
+
+    private static ScheduleBlock? ForRunbook(Schedule schedule, Refusal refusal)
+    {
+        if (!ApiError.IsAnyOf(refusal.Code, ApiError.RunbookNotFound, ApiError.RunbookRetired)) return null;
+        var repair = refusal.Code == ApiError.RunbookRetired ? "restore" : "apply";
+        var remedy = $"Run `cavra runbook {repair}`, or remove the schedule with `cavra schedule remove {schedule.Name}`.";
+        return new(schedule.Name, refusal.Detail, remedy);
     }
 
     private static ScheduleBlock ForOwner(Schedule schedule, string reason)

@@ -32,6 +32,24 @@ public sealed class ScheduleOutlookTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task Schedule_RunbookIsArchivedOrRemoved_IsListedAsBlocked()
+    {
+        const string Runbook = "/api/v1/runbooks/rb-disk";
+        var tenant = fixture.CreateTenant();
+        await tenant.SaveRunbookAsync("rb-disk", "  - {name: Disk, command: [df, -h]}\n");
+        await tenant.Operator.PutAsync("/api/v1/schedules/nightly", new { runbook_id = "rb-disk", environment_profile = "dev-flex", cron = "0 3 1 1 *" });
+        (await ListAsync()).ShouldNotContain("blocked");
+
+        await tenant.Admin.PostAsync($"{Runbook}/retire", new { reason = "old" });
+        (await ListAsync()).ShouldMention("blocked ... runbook restore");
+
+        await tenant.Admin.DeleteAsync(Runbook);
+        (await ListAsync()).ShouldMention("blocked ... runbook apply");
+
+        async Task<string> ListAsync() => (await tenant.Viewer.GetAsync("/api/v1/schedules")).Text;
+    }
+
+    [Fact]
     public async Task ScheduledChange_StoredBeforeVersion1_StartsWithItsDefaultTicketEvenAfterAnEdit()
     {
         var tenant = fixture.CreateTenant();
