@@ -51,14 +51,15 @@ public sealed class SessionStarter(
         return await CreateSessionAsync(startRequest, planned, breakGlassId, cancellationToken);
     }
 
-    /// <summary>Cancels the paused run that an undo reverses, because that run holds the ticket and the locks.</summary>
-    private async Task<Refusal?> CancelUndoneRunAsync(SessionStartRequest startRequest)
+    /// <summary>Cancels the paused run that an undo reverses, because that run holds the ticket. It keeps its locks for the undo.</summary>
+    private async Task<Refusal?> CancelUndoneRunAsync(SessionStartRequest startRequest, SessionId undo)
     {
         if (startRequest.Request.Undo?.PausedRun is not { } paused) return null;
         var command = new CancelSession("its undo was requested")
         {
             Actor = startRequest.Request.Actor,
             PauseEventId = paused.PauseEventId,
+            UndoRun = undo,
             TraceId = startRequest.TraceId,
             WantsBriefReply = true,
         };
@@ -73,14 +74,14 @@ public sealed class SessionStarter(
         var storedScripts = scripts is null ? default : await scripts.ReadAsync(tenant, planned.Plan!, cancellationToken);
         var (reservationId, budgetRefusal) = await accounts.ReserveStartBudgetAsync(request.Actor, planned.Plan!);
         if (budgetRefusal is not null) return new() { Refusal = budgetRefusal };
-        if (await CancelUndoneRunAsync(startRequest) is { } cancelRefusal)
+        var id = await ids.GetNextIdAsync(cancellationToken);
+        if (await CancelUndoneRunAsync(startRequest, id) is { } cancelRefusal)
         {
             if (reservationId is { } unused) await accounts.ReleaseStartBudgetAsync(tenant, unused);
             return new() { Refusal = cancelRefusal };
         }
 
         var useWorkers = await IsOrchestrationEnabledAsync(tenant);
-        var id = await ids.GetNextIdAsync(cancellationToken);
         var emergency = await DeclareEmergencyAsync(startRequest, planned, id);
         if (emergency is { Refusal: { } emergencyRefusal })
             return new() { Refusal = emergencyRefusal };

@@ -61,6 +61,10 @@ public interface IExecutionSession : IGrainWithIntegerKey
     [Alias("HoldsTargets"), AlwaysInterleave]
     Task<bool> IsUsingTargetsAsync();
 
+    /// <summary>Returns whether the session is on its way to asking for its locks. Returns null if the session does not exist.</summary>
+    [Alias("WillLock"), AlwaysInterleave]
+    Task<bool?> WillRequestLocksAsync();
+
     /// <summary>
     /// Signals that something the session is waiting for may have changed. The session rechecks and reapplies the side effects that its
     /// state requires. Idempotent.

@@ -170,6 +170,9 @@ internal sealed partial class ExecutionSession : Grain, IExecutionSession, IRunP
     public async Task<bool> IsUsingTargetsAsync() =>
         await _stored.TryEnsureLoadedAsync() ? await _targets.AreLocksHeldAsync() : throw new StoreUnavailableException();
 
+    public async Task<bool?> WillRequestLocksAsync() =>
+        await _stored.TryEnsureLoadedAsync() ? _targets.WillRequestLocks() : throw new StoreUnavailableException();
+
     public Task FollowAsync(RunFollower follower)
     {
         _inboxes ??= new(_context.Id, _followers, _publisher ?? throw new InvalidOperationException("Streaming is not configured on this server."), _context.Time);

@@ -16,6 +16,10 @@ namespace Cavra.Actors.Grains.Sessions;
 internal sealed class SessionTargetLocks(SessionContext context, StoredSession stored, ITargetStore targets)
 {
     private const int MaxExplainedHolders = 3;
+
+    /// <summary>How long a cancelled session keeps its locks for an undo that has not been created.</summary>
+    private static readonly TimeSpan UndoCreationTimeout = TimeSpan.FromMinutes(1);
+
     private readonly HashSet<RunKey> _finishedOrphans = [];
     private RunKey? _recordedAttempt;
     private bool _releaseDue;
@@ -36,6 +40,11 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         var latest = await stored.ReadLatestAsync();
         return await IsUsingLocksAsync(latest) || _isAcquiring || !ReferenceEquals(known, stored.Current);
     }
+
+    /// <summary>Once the session asks, it is in the lock queue, whose order then decides. So it never waits for locks that are kept for it.</summary>
+    public bool? WillRequestLocks() => stored.Current is { } session
+        ? !_isAcquiring && session is { Ended: false, State: not SessionState.Paused, HoldsTargets: false, TargetsWaitSince: null }
+        : null;
 
     /// <summary>Evaluates an input. If the result is to wait for targets, requests the locks and evaluates the input again.</summary>
     public async ValueTask<SessionDecision> DecideWithLocksAsync(SessionInput input, DecisionContext decisionContext)
@@ -60,8 +69,8 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         TargetReply? reply = null;
         _isAcquiring = true;
         var request = new TargetRequest(session.Id, SessionTargetRules.GetAllLocks(session), session.TargetsWaitSince ?? context.UtcNow);
-        // A repair goes ahead of the other runs that wait for the paused run.
-        if (!session.Takeovers.IsEmpty) request = request with { Since = DateTimeOffset.MinValue };
+        // A repair or an undo goes ahead of the other waiting runs.
+        if (!session.Takeovers.IsEmpty || session.Plan.RunbookId == PlannedUndo.RunbookId) request = request with { Since = DateTimeOffset.MinValue };
         await context.TryApplyEffectAsync(async () =>
         {
             reply = await GetLockGrain(session).AcquireLocksAsync(request);
@@ -184,8 +193,8 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
             return;
         }
 
-        // Keep the targets locked while an orphaned attempt may still act. Waiting sessions retry until it has ended.
-        if (!SessionTargetRules.CanReleaseAllLocks(session) || await HasActiveOrphanAsync(session)
+        // Keep the targets locked for an undo, or while an orphaned attempt may still act. Waiting sessions retry until that has ended.
+        if (!SessionTargetRules.CanReleaseAllLocks(session) || await HasActiveOrphanAsync(session) || await IsAwaitingUndoAsync(session)
             || await context.TryApplyEffectAsync(() => ReleaseAllLocksAsync(session)))
             _releaseDue = false;
     }
@@ -259,7 +268,16 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         if (session is null)
             return false;
         if (!session.Ended && (_isAcquiring || !SessionTargetRules.CanReleaseAllLocks(session))) return true;
-        return await HasActiveOrphanAsync(session);
+        return await HasActiveOrphanAsync(session) || await IsAwaitingUndoAsync(session);
+    }
+
+    private async ValueTask<bool> IsAwaitingUndoAsync(Session session)
+    {
+        if (session is not { Ended: true, LocksKeptFor: { } undo }) return false;
+        bool? willRequest = true;
+        await context.TryApplyEffectAsync(
+            async () => willRequest = await context.Grains.GetGrain<IExecutionSession>(undo.Value).WillRequestLocksAsync());
+        return willRequest ?? context.UtcNow < session.CompletedAt + UndoCreationTimeout;
     }
 
     private async ValueTask<bool> HasActiveOrphanAsync(Session session)

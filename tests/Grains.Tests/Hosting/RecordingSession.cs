@@ -88,6 +88,8 @@ internal sealed class RecordingSessionGrain(SessionCallRecorder calls) : Grain, 
 
     public Task<bool> IsUsingTargetsAsync() => Task.FromResult(false);
 
+    public Task<bool?> WillRequestLocksAsync() => Task.FromResult<bool?>(null);
+
     public Task<SessionView?> GetViewAsync() => Task.FromResult<SessionView?>(null);
 
     public Task<SessionView?> WaitForCompletionAsync(TimeSpan timeout) => GetViewAsync();

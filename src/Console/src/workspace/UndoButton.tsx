@@ -16,7 +16,7 @@ export function UndoButton({ run }: { run: Session }): ReactNode {
       </Link>
     )
   if (!run.undoable_until || Date.parse(run.undoable_until) <= now) return null
-  const cancellation = run.state === 'paused' ? 'This run will be cancelled, and cannot be resumed. Runs that wait for its locks start first. ' : ''
+  const cancellation = run.state === 'paused' ? 'This run will be cancelled, and cannot be resumed. It keeps its locks for the undo. ' : ''
   const ask = (): void =>
     confirm({
       title: `Undo run ${run.session_id}?`,

@@ -163,6 +163,9 @@ public sealed record CancelSession(string Reason, bool Backout = false) : Sessio
 
     /// <summary>If set, the cancellation is refused unless the run is still in the pause that this event started.</summary>
     [Id(5)] public long? PauseEventId { get; init; }
+
+    /// <summary>The run that will undo this one, and for which its locks are kept.</summary>
+    [Id(6)] public SessionId? UndoRun { get; init; }
 }
 
 /// <summary>Rolls back one step, or all executed steps in reverse order.</summary>

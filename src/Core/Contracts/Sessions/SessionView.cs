@@ -130,6 +130,9 @@ public sealed record SessionView
     /// <summary>The event that paused the run, or null if it is not paused. Not part of the API.</summary>
     [Id(161), JsonIgnore] public long? PauseEventId { get; init; }
 
+    /// <summary>The undo for which the cancelled run has kept its locks. Not part of the API.</summary>
+    [Id(1460), JsonIgnore] public SessionId? LocksKeptFor { get; init; }
+
     /// <summary>Whether the run is paused and one of its commands may still be running. Not part of the API.</summary>
     [Id(162), JsonIgnore] public bool HasUnknownOutcome { get; init; }
 }

@@ -36,6 +36,8 @@ public static class UndoRunbookBuilder
     private static string? DescribeOmissions(UndoPart part, UndoableChanges changes)
     {
         List<string> sentences = [.. changes.Warnings.IsDefault ? [] : changes.Warnings];
+        if (changes.PausedRun is { } paused)
+            sentences.Add($"Paused run {paused.Id} was cancelled for this undo, and cannot be resumed.");
         if (!part.SkippedPreparations.IsDefaultOrEmpty)
         {
             var skipped = string.Join(", ", part.SkippedPreparations.Select(AdHocRunbookBuilder.FormatStepName));

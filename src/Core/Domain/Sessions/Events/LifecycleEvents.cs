@@ -172,7 +172,10 @@ internal sealed record SessionDirective : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<LockTakeover> Takeovers { get; init; }
 
-    /// <summary>For <c>yield_locks</c>, the run that takes the locks over. This run gets them back with <c>reacquire_locks</c>.</summary>
+    /// <summary>
+    /// For <c>yield_locks</c>, the run that takes the locks over. This run gets them back with <c>reacquire_locks</c>. For <c>cancel</c>, the undo
+    /// for which the run keeps its locks.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SessionId? TakenOverBy { get; init; }
 }

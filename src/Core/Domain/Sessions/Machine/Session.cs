@@ -156,6 +156,9 @@ internal sealed record Session
     /// <summary>The last run that took over any of this session's locks.</summary>
     public SessionId? TakenOverBy { get; init; }
 
+    /// <summary>The undo that cancelled this session. It gets the locks before the runs that wait for them.</summary>
+    public SessionId? LocksKeptFor { get; init; }
+
     /// <summary>When the next command started waiting for target locks, or null if it is not waiting.</summary>
     public DateTimeOffset? TargetsWaitSince { get; init; }
 

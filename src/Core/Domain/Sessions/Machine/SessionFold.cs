@@ -76,6 +76,7 @@ internal static partial class SessionFold
         SessionDirective { Directive: SessionDirective.Reacquire } => LockTakeoverRules.ApplyReacquired(session),
         SessionDirective { Directive: SessionDirective.Reconcile } e => LostCommitRules.ApplyNoticed(session, e),
         SessionDirective { Directive: "retry" or "resume" } e => RunControlRules.ApplyContinued(session, e),
+        SessionDirective { Directive: "cancel", TakenOverBy: { } undo } => session with { LocksKeptFor = undo },
         SessionDirective e => ApplyDirective(session, e),
         SessionCompleted or SessionFailed or SessionCancelled => ApplySessionEnded(CleanupRules.End(session), sessionEvent),
         ApprovalRequested e => ApplyApprovalRequested(ClearTargetWait(MarkPlacementHeld(session, e.OccurredAt)), e),

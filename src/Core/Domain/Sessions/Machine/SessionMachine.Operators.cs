@@ -30,6 +30,8 @@ internal static partial class SessionMachine
             return turn.ToAcceptedDecision();
         turn.Approvals.VoidOpen();
         turn.Inspections.Abandon();
+        if (cancel.UndoRun is { } undo)
+            turn.EmitEvent(new SessionDirective { Directive = "cancel", Reason = cancel.Reason, TakenOverBy = undo });
         turn.Stops.CancelAtOnce(cancel);
         return turn.ToAcceptedDecision();
     }

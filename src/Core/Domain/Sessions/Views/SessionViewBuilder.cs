@@ -72,6 +72,7 @@ internal static class SessionViewBuilder
             Directives = DirectiveRules.GetAvailableDirectives(session),
             TakeoverWarning = LockTakeoverRules.FormatWarning(session),
             PauseEventId = session.State == SessionState.Paused ? session.PausedSeq : null,
+            LocksKeptFor = session.LocksKeptFor,
             HasUnknownOutcome = session.State == SessionState.Paused && session.Steps.Any(LockTakeoverRules.MayStillBeRunning),
             QuestionId = QuestionTracker.FindOpenQuestion(session) is null ? null : session.PausedSeq,
         };

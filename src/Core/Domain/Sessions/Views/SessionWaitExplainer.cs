@@ -39,6 +39,7 @@ internal static class SessionWaitExplainer
     private static string DescribeLockHolder(SessionView holder) => holder.State switch
     {
         SessionState.Paused => $"; run {holder.SessionId} is paused{FormatActorAndDetail(holder.StoppedBy, holder.Detail)}",
+        SessionState.Cancelled when holder.LocksKeptFor is { } undo => $"; run {holder.SessionId} keeps its lock for its undo, run {undo}",
         SessionState.Completed or SessionState.Failed or SessionState.Cancelled =>
             $"; run {holder.SessionId} has ended, but keeps its lock until its command has stopped or timed out",
         _ => "",
