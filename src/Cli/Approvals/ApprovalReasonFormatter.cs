@@ -9,7 +9,7 @@ internal static class ApprovalReasonFormatter
 
     // These rules only determine where a run waits for approval. They do not explain why it is required.
     private static readonly string[] PlacementRuleIds = ["gate.per-phase", "gate.per-step", "gate.per-group", "gate.once", "gate.final-only",
-        "scope.allowed"];
+        "gate.later", "scope.allowed"];
 
     private static readonly Dictionary<string, string> RemediesByRuleId = new(StringComparer.Ordinal)
     {

@@ -72,6 +72,49 @@ public sealed class SessionEstimateTests
         ListUnchecked(scenario).ShouldHaveSingleItem().ShouldContain("lost");
     }
 
+    [Theory]
+    [InlineData(1, "irreversible: true")]
+    [InlineData(2, null)]
+    public void HostCannotSaveARequiredRollback_RefusesTheStep_UnlessAnEarlierChangeMayHelp(int number, string? refusal)
+    {
+        var plan = Plan(Step(1, CreateChange), Step(2, CreateChange)).WithGatesAt(1);
+        plan = plan with { Gates = [plan.Gates[0] with { StepNumbers = [1, 2] }] };
+        var estimate = new PreviewEstimate { StepNumber = number, Inspection = new() { Command = plan.Steps[0].Command }, HostChange = new() };
+        var scenario = new SessionScenario(plan, create: false) { CanEstimate = true };
+        scenario.ExecuteCommand(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = plan, Estimates = [estimate] });
+        var host = new HostProgress { Host = "web-1", State = StepState.Succeeded, Outcome = StepOutcome.Succeeded, UndoObstacle = "no space" };
+
+        scenario.AssignWorker().ReportFrame(scenario.CreateOutput(1, "", "hosts") with { Hosts = [host] });
+        scenario.ReportFrame(scenario.CreateResult());
+
+        if (refusal is null)
+            scenario.Current.OpenApproval!.Request.Rules.Single(rule => rule.Id == "undo.required").Reason.ShouldContain("no space");
+        else
+            scenario.Events.OfType<StepFailed>().ShouldHaveSingleItem().Detail.ShouldNotBeNull().ShouldContain(refusal);
+        scenario.Events.OfType<ApprovalRequested>().Any().ShouldBe(refusal is null);
+
+        PlannedStep CreateChange(PlannedStep step)
+        {
+            step = WithRollback(AsChange(HostStepTestData.WithThreeHosts(step)));
+            return step.Number == number ? step with { Rollback = step.Rollback! with { Automatic = true }, HostChange = new() } : step;
+        }
+    }
+
+    [Fact]
+    public void LaterStepIsRefused_EndsTheRun_SoThatNoRetrySkipsTheFirst()
+    {
+        var plan = Plan(Step(1, AsChange), Step(2, step => AsChange(step) with { OnFailure = OnFailure.Pause })).WithGatesAt(1);
+        plan = plan with { Gates = [plan.Gates[0] with { StepNumbers = [1, 2] }] };
+        var estimate = new PreviewEstimate { StepNumber = 2, Inspection = new() { Command = plan.Steps[1].Command } };
+        var scenario = new SessionScenario(plan, create: false) { CanEstimate = true };
+        scenario.ExecuteCommand(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = plan, Estimates = [estimate] });
+
+        var result = scenario.AssignWorker().CreateResult(StepOutcome.Failed, null, StepReason.ExpectationFailed);
+        scenario.ReportFrame(result with { Findings = new() { Refusal = "forbidden" } });
+
+        scenario.State.ShouldBe(SessionState.Failed);
+    }
+
     private static SessionScenario Start(bool canEstimate = true)
     {
         var plan = Plan(Step(1), Step(2)).WithGatesAt(1);

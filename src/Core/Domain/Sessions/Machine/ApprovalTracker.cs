@@ -54,7 +54,7 @@ internal sealed class ApprovalTracker(SessionTurn turn)
         rules = RuleValueFormatter.NameSteps(session, RuleValueFormatter.FillValues(session, steps, rules));
         // A replacement approval must cover the same worker, even if the session has since released it.
         var worker = session.Placement.Worker?.Value ?? breached?.Request.Worker ?? previousWorker;
-        rules = ItemFormatter.AddToApprovalRules(session, steps, rules);
+        rules = LaterApprovalRule.AddToApprovalRules(session, steps, ItemFormatter.AddToApprovalRules(session, steps, rules));
         rules = LockTakeoverRules.AddToApprovalRules(session, WindowRules.AddToApprovalRules(session, rules));
         turn.EmitEvent(new ApprovalRequested
         {

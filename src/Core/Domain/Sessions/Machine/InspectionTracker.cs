@@ -1,4 +1,5 @@
 using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
@@ -94,21 +95,45 @@ internal sealed class InspectionTracker(SessionTurn turn)
             return turn.Rollbacks.StartRequested(stop.RollbackStep, workerLost: false);
         if (!wasStopped && recheck is not null)
             return turn.Drift.HandleRecheckResult(turn.Session.Plan.Steps[frame.StepNumber - 1], recheck);
-        return !wasStopped && isRefusal ? FailInspectedStep(frame) : Continuation.Advance;
+        if (wasStopped)
+            return Continuation.Advance;
+        var step = turn.Session.Plan.Steps[frame.StepNumber - 1];
+        if (!isRefusal)
+            return CheckRequiredUndo(step);
+        var losesEarlierSteps = turn.Session.Plan.RunbookId != AdHocCommand.RunbookId && HasEarlierSteps(step);
+        FailInspectedStep(step, frame.Reason!.Value, frame.Detail);
+        return losesEarlierSteps ? EndIfUnchanged(step) : turn.Failures.ApplyPolicy(step, SessionReason.StepFailed);
     }
 
-    private Continuation FailInspectedStep(StepResultFrame frame)
+    private Continuation CheckRequiredUndo(PlannedStep step)
     {
-        turn.EmitEvent(new StepFailed
-        {
-            Step = frame.StepNumber,
-            Attempt = turn.Session.Steps[frame.StepNumber - 1].Attempt,
-            Outcome = StepOutcome.NotRun,
-            Reason = frame.Reason!.Value,
-            Detail = frame.Detail,
-        });
-        return turn.Failures.ApplyPolicy(turn.Session.Plan.Steps[frame.StepNumber - 1], SessionReason.StepFailed);
+        if (RequiredUndoRules.FindRefusal(turn.Session, step) is not { } refusal)
+            return Continuation.Advance;
+        if (HasEarlierSteps(step) && RunControlRules.HasStartedChange(turn.Session))
+            return Continuation.Advance;
+        FailInspectedStep(step, StepReason.ExpectationFailed, refusal);
+        return EndIfUnchanged(step);
     }
+
+    /// <summary>Returns whether steps have yet to run before this one. A run that pauses at it would continue without them.</summary>
+    private bool HasEarlierSteps(PlannedStep step) => turn.Session.GetNextStepNumber() < step.Number;
+
+    private Continuation EndIfUnchanged(PlannedStep refused)
+    {
+        if (RunControlRules.HasStartedChange(turn.Session))
+            return turn.Failures.ApplyPolicy(refused, SessionReason.StepFailed);
+        var detail = $"{turn.Session.Labels.MentionWithName(refused.Number)} was refused, and nothing was changed";
+        return turn.Cleanups.StopRun(SessionState.Failed, SessionReason.StepFailed, detail);
+    }
+
+    private void FailInspectedStep(PlannedStep step, StepReason reason, string? detail) => turn.EmitEvent(new StepFailed
+    {
+        Step = step.Number,
+        Attempt = turn.Session.Steps[step.Number - 1].Attempt,
+        Outcome = StepOutcome.NotRun,
+        Reason = reason,
+        Detail = detail,
+    });
 
     /// <summary>Gives up a running inspection, which has changed nothing.</summary>
     public void Abandon()

@@ -86,7 +86,7 @@ internal static class RefusedUndoRules
             RuleHit?[] hits =
             [
                 FindApprovalRule(session, step) ?? FindMissingUndoRule(session, step), FindDownloadRule(session, step), FindKeptDataRule(step),
-                FindUntriedRowsRule(session, step),
+                FindUntriedRowsRule(session, step), RequiredUndoRules.FindApprovalRule(session, step),
             ];
             foreach (var hit in hits.OfType<RuleHit>())
             {
