@@ -15,6 +15,9 @@ public sealed class DefaultProtectionTests
     [Theory]
     [InlineData(Edit)]
     [InlineData("{hosts: web-1, command: 'rm /srv/*.tmp'}")]
+    [InlineData("{hosts: web-1, cwd: /srv/app, command: sed -i s/a/b/ ../a.conf}")]
+    [InlineData("{hosts: web-1, command: 'rm /srv/app/../*.tmp'}")]
+    [InlineData("{hosts: web-1, command: 'cd /srv/app; cd ..; rm -- *.tmp'}")]
     [InlineData("{hosts: web-1, become: root, command: 'chmod 600 /srv/*.key'}")]
     public void RunbookStep_IsBoundAndSaved_WithTheSameApproversAndFailure(string step)
     {
@@ -112,6 +115,10 @@ public sealed class DefaultProtectionTests
     [InlineData("cp /etc/a.* /srv", true)]
     [InlineData("cd /srv; df >report.tmp", true)]
     [InlineData("touch a.conf", true)]
+    [InlineData("sed -i s/a/b/ a.conf", false)]
+    [InlineData("sed -i s/a/b/ a.tmp", true)]
+    [InlineData("touch /srv/app/../a.conf", false)]
+    [InlineData("touch /opt/../srv/a.tmp", true)]
     [InlineData("gzip /srv/a.conf", true)]
     public void EarlierStep_MakesAListAnEstimate_OnlyIfItCanChangeAMatch(string first, bool isEstimate)
     {

@@ -88,6 +88,15 @@ public sealed class KnownShellStateTests
         TeamPlanFixture.Compile(request).Steps[1].Terminal!.Sources.ShouldBe([1]);
     }
 
+    [Fact]
+    public void ParentPath_GetsARollback_ExceptUnderAStandingApproval()
+    {
+        var request = CreateRequest("cd /srv/app && sed -i s/a/b/ ../a.conf");
+
+        TeamPlanFixture.Compile(request).Steps[0].Rollback.ShouldNotBeNull();
+        TeamPlanFixture.Compile(request with { OmitsDefaultProtection = true }).Steps[0].Rollback.ShouldBeNull();
+    }
+
     private static CompileRequest CreateRequest(params string[] blocks) => CreatePageRequest("", blocks);
 
     private static CompileRequest CreatePageRequest(string fields, string[] blocks)

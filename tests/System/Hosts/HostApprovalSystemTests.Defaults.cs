@@ -71,6 +71,79 @@ public sealed partial class HostApprovalSystemTests
     }
 
     [Fact]
+    public async Task MarkdownBlocks_WithParentsOfALinkedDirectory_AreHeldToThePhysicalFiles_AndCanBeUndone()
+    {
+        const string List = "cd /srv/linked; find . -name '*.tmp' | sort; cat shared/app.conf real/shared/app.conf";
+        await Site.RunOnWebAsync("""
+            mkdir -p /srv/linked; cd /srv/linked; mkdir -p real/conf real/shared real/tmp shared tmp; ln -s real/conf conf
+            echo port=80 | tee shared/app.conf real/shared/app.conf; touch tmp/other.tmp real/tmp/old.tmp; chown -Rh deploy .
+            """);
+        var run = await StartPageAsync("cd /srv/linked/conf", "sed -i s/port=80/port=87/ ../shared/app.conf", "rm -f -- ../tmp/*.tmp");
+        await Site.WaitForAsync(run, "waiting_for_approval");
+        var review = await Site.RunCliAsync("approvals", $"{run}");
+        TestContext.Current.TestOutputHelper!.WriteLine(review);
+        review.ReplaceLineEndings(" ").ShouldMention("only these ... old.tmp ... /srv/linked/real/shared/app.conf ... +port=87");
+        review.ShouldNotContain("estimate");
+        review.ShouldNotContain("gate.later");
+
+        await Site.RunOnWebAsync("install -o deploy -m 644 /dev/null /srv/linked/real/tmp/late.tmp");
+        await Site.ApproveAsync(run, "completed");
+
+        (await Site.RunOnWebAsync(List)).ShouldBe("./real/tmp/late.tmp\n./tmp/other.tmp\nport=80\nport=87");
+        await Site.ApproveAsync(await Site.UndoAsync(run), "completed");
+        (await Site.RunOnWebAsync(List)).ShouldBe("./real/tmp/late.tmp\n./real/tmp/old.tmp\n./tmp/other.tmp\nport=80\nport=80");
+    }
+
+    [Fact]
+    public async Task FirstRequest_NamesTheStepThatAsksAgain_AndTheCauseOfAnEstimate()
+    {
+        await Site.RunOnWebAsync("mkdir -p /srv/later; touch /srv/later/old.tmp; chown -R deploy /srv/later");
+        var run = await StartPageAsync("touch /srv/later/new.tmp", "rm /srv/later/*.tmp", "cd \"$(ls -d /srv/late?)\"", "touch done");
+        await Site.WaitForAsync(run, "waiting_for_approval");
+
+        var review = await Site.RunCliAsync("approvals", $"{run}");
+
+        TestContext.Current.TestOutputHelper!.WriteLine(review);
+        review.ShouldContain("asks again before step 4");
+        review.ShouldContain("`Clean up` runs first");
+        await Site.RunCliAsync("run", "cancel", $"{run}", "--reason", "test");
+    }
+
+    [Fact]
+    public async Task RequiredRollback_HostCannotSave_IsRefusedBeforeTheApproval()
+    {
+        const string Deletion = "{command: rm /srv/needed/a.dump, rollback: auto}";
+        await Site.RunOnWebAsync("mkdir -p /srv/needed; truncate -s 65M /srv/needed/a.dump");
+
+        var refused = await Site.StartAsync($"hosts: web-1\nbecome: root\nsteps: [{{command: touch /srv/needed/b, rollback: auto}}, {Deletion}]");
+
+        await Site.WaitForAsync(refused, "failed");
+        (await Site.RunCliAsync("run", "show", $"{refused}")).ShouldMention("64 MiB ... irreversible: true");
+        (await Site.RunOnWebAsync("ls /srv/needed")).ShouldBe("a.dump");
+    }
+
+    [Fact]
+    public async Task UndoOfAPausedRun_GoesAheadOfTheRunsThatWaitForItsLock()
+    {
+        await Site.RunOnWebAsync("mkdir -p /srv/queue; echo good >/srv/queue/a.conf; chown -R deploy /srv/queue");
+        var paused = await Site.StartAsync("hosts: web-1\nsteps: [{command: sed -i s/good/bad/ /srv/queue/a.conf}, {command: test -e /srv/none}]");
+        await Site.ApproveAsync(paused, "paused");
+        var waiting = await Site.StartAsync("hosts: web-1\nsteps: [{command: cp /srv/queue/a.conf /srv/queue/seen, preview: none}]");
+        await Site.WaitForAsync(waiting, "waiting_for_approval");
+        await Site.ApproveWithoutWaitingAsync(waiting);
+
+        var output = await Site.RunCliAsync("run", "undo", $"{paused}");
+
+        output.ShouldContain($"run {paused} was cancelled");
+        var undo = waiting + 1;
+        await Site.WaitForAsync(undo, "waiting_for_approval");
+        (await Site.RunCliAsync("run", "why", $"{waiting}")).ShouldContain($"run {undo}");
+        await Site.ApproveAsync(undo, "completed");
+        await Site.WaitForAsync(waiting, "completed");
+        (await Site.RunOnWebAsync("cat /srv/queue/seen")).ShouldBe("good");
+    }
+
+    [Fact]
     public async Task MarkdownBlock_InAComputedDirectory_IsHeldToItsList_AndPassesOnItsVariables()
     {
         await Site.RunOnWebAsync("mkdir -p /srv/found; cd /srv/found; touch old.tmp; chown -R deploy .");

@@ -25,7 +25,7 @@ public static partial class InstalledSourceFinder
         [
             .. Analyze(step, command).Operations
                 .SelectMany(operation => ListSources(operation).Where(source => IsInstalled(source, operation.Target)))
-                .Where(source => !written.Exists(operation => operation.Target == source || HostPaths.IsBelow(source, operation.Target)))
+                .Where(source => !written.Exists(operation => IsWithin(source, operation.Target)))
                 .Select(source => HostPaths.IsBelow(source, LoginDirectory) ? source[(LoginDirectory.Length + 1)..] : source)
                 .Distinct(StringComparer.Ordinal),
         ];
@@ -35,7 +35,7 @@ public static partial class InstalledSourceFinder
     internal static bool ChangesOnlyStableFiles(IEnumerable<HostOperation> operations)
     {
         var changes = operations.Where(operation => operation.Kind is not (Service or EnterDirectory)).ToList();
-        var paths = changes.SelectMany(operation => ListSources(operation).Add(operation.Target));
+        var paths = changes.SelectMany(operation => ListSources(operation).Add(operation.Target)).Select(HostPaths.RemoveParents);
         return !paths.Any(LiveFileRegex().IsMatch)
             && changes.Exists(operation => operation.Kind != Copy || IsInstalled(operation.Source, operation.Target));
     }
@@ -51,8 +51,12 @@ public static partial class InstalledSourceFinder
         _ => [],
     };
 
+    private static bool IsWithin(string path, string other) => HostPaths.IsBelow(HostPaths.RemoveParents(path) + "/", HostPaths.RemoveParents(other));
+
     private static bool IsInstalled(string source, string target)
     {
+        source = HostPaths.RemoveParents(source);
+        target = HostPaths.RemoveParents(target);
         if (HostPaths.IsStepFile(source) || LiveFileRegex().IsMatch(source))
             return false;
         if (IsTemporary(target) && !IsTemporary(source))

@@ -29,15 +29,27 @@ internal static class ChangedPaths
     /// <summary>Lists the paths that a call changes, if it changes nothing but files.</summary>
     public static ImmutableArray<string> FromCall(ProgramCall call, string? directory)
     {
-        if (!call.Arguments.All(word => word.CanBeRebuilt))
+        var operations = ReadOperations(call, directory);
+        if (operations.IsEmpty || operations.Any(each => each.Kind == HostOperationKind.Service))
             return default;
-        var text = string.Join(' ', call.Arguments.Prepend(HostWord.FromText(call.Program)).Select(word => word.Code));
-        var effects = HostCommand.Read(new() { Argv = [AdHocScript.Header + text], Shell = true }, [])
-            .GetEffects(new(directory, Account: null) { ReadsTrees = true });
-        if (effects.Problem is not null || effects.Operations.IsEmpty || effects.Operations.Any(each => each.Kind == HostOperationKind.Service))
-            return default;
-        return [.. effects.Operations.SelectMany(List)];
+        return [.. operations.SelectMany(List)];
     }
+
+    /// <summary>Lists the last name of each word, which is the same in every directory.</summary>
+    public static ImmutableArray<string> ListNames(ImmutableArray<HostWord> words) => ToNames(FromWords(words, "/"));
+
+    /// <summary>Lists the names of the files that a call rewrites, if it only edits in place.</summary>
+    public static ImmutableArray<string> ListEditedNames(ProgramCall call)
+    {
+        var operations = call.Program == "sed" ? ReadOperations(call, "/") : [];
+        if (operations.IsEmpty || operations.Any(each => each.Kind != HostOperationKind.Edit || each.Has("L")))
+            return default;
+        return ToNames([.. operations.SelectMany(List)]);
+    }
+
+    /// <summary>Returns whether no name can be in both lists.</summary>
+    public static bool AreDifferentNames(ImmutableArray<string> first, ImmutableArray<string> second) =>
+        !first.IsDefault && !second.IsDefault && !first.Any(name => second.Any(other => CanBeEqual(name, other)));
 
     /// <summary>Resolves the paths that are relative to the start of a step.</summary>
     public static ImmutableArray<string> Anchor(ImmutableArray<string> paths, PlannedStep step)
@@ -59,8 +71,24 @@ internal static class ChangedPaths
 
     private static bool AreApart(string first, string second)
     {
-        var names = first.TrimEnd('/').Split('/').Zip(second.TrimEnd('/').Split('/')).ToList();
-        return names[0].First == names[0].Second && names.Skip(1).Any(pair => !CanBeEqual(pair.First, pair.Second));
+        var firstNames = HostPaths.RemoveParents(first).TrimEnd('/').Split('/');
+        var secondNames = HostPaths.RemoveParents(second).TrimEnd('/').Split('/');
+        var haveSameStart = firstNames[0] == secondNames[0] && firstNames.Count(name => name == "..") == secondNames.Count(name => name == "..");
+        return haveSameStart && firstNames.Zip(secondNames).Skip(1).Any(pair => !CanBeEqual(pair.First, pair.Second));
+    }
+
+    private static ImmutableArray<string> ToNames(ImmutableArray<string> paths) =>
+        paths.IsDefault ? default : [.. paths.Select(path => Path.GetFileName(path))];
+
+    /// <summary>Returns no operations unless all are known.</summary>
+    private static ImmutableArray<HostOperation> ReadOperations(ProgramCall call, string? directory)
+    {
+        if (!call.Arguments.All(word => word.CanBeRebuilt))
+            return [];
+        var text = string.Join(' ', call.Arguments.Prepend(HostWord.FromText(call.Program)).Select(word => word.Code));
+        var effects = HostCommand.Read(new() { Argv = [AdHocScript.Header + text], Shell = true }, [])
+            .GetEffects(new(directory, Account: null) { ReadsTrees = true });
+        return effects.Problem is null ? effects.Operations : [];
     }
 
     private static bool CanBeEqual(string first, string second)

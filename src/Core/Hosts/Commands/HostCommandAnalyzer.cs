@@ -128,7 +128,7 @@ public static class HostCommandAnalyzer
     }
 
     private static HostImpact ToImpact(HostChangeItem item) =>
-        item.Action == HostChangeItem.Service ? new(HostImpacts.Service) : new(HostImpacts.Content, item.Target);
+        item.Action == HostChangeItem.Service ? new(HostImpacts.Service) : new(HostImpacts.Content, HostPaths.RemoveParents(item.Target));
 
     private static bool IsScript(PlannedStep step, StepCommand command) => ShellConnectors.Contains(step.Connector) && command.Edit is null;
 

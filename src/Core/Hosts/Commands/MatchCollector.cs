@@ -68,6 +68,12 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
     private static ImmutableArray<HostImpact> AddPaths(ImmutableArray<HostImpact> impacts, ImmutableArray<string> paths) =>
         paths.IsDefault ? impacts : [.. impacts.Select(impact => impact with { Paths = paths })];
 
+    private static ImmutableArray<HostImpact> AddEditedNames(ImmutableArray<HostImpact> impacts, ProgramCall? call)
+    {
+        var names = call is null ? default : ChangedPaths.ListEditedNames(call);
+        return names.IsDefault ? impacts : [.. impacts.Select(impact => impact with { EditedNames = names })];
+    }
+
     private ProbedCommand ReadStatements()
     {
         if (command.UnsupportedSyntax is not null || command.ChangesShell || _text.Length > MaxScriptLength)
@@ -116,7 +122,7 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
             return;
         if (AptProgram.ReadIndirect(typed.Words.Select(word => word.Literal)) is { } indirect)
             Add(indirect);
-        AddUnlisted(AddPaths(ListImpacts(call), call is null ? default : ChangedPaths.FromCall(call, KnownDirectory)));
+        AddUnlisted(AddPaths(AddEditedNames(ListImpacts(call), call), call is null ? default : ChangedPaths.FromCall(call, KnownDirectory)));
     }
 
     private bool TryAddListing(HostStatement statement, ProgramCall call)
@@ -140,7 +146,7 @@ internal sealed class MatchCollector(HostCommand command, ProgramSet programs, b
         var neededSet = skipsVariables ? ProgramSet.PerFile : program!.GetSet(call);
         Add(listing with { Site = CreateSite(statement, call), Programs = neededSet, Paths = paths });
         var changesOnlyOperands = listing.Impacts.All(each => each.Kind is HostImpacts.Deletion or HostImpacts.Metadata);
-        _impacts.AddRange(AddPaths(listing.Impacts, changesOnlyOperands ? paths : ChangedPaths.FromCall(call, KnownDirectory)));
+        _impacts.AddRange(AddPaths(AddEditedNames(listing.Impacts, call), changesOnlyOperands ? paths : ChangedPaths.FromCall(call, KnownDirectory)));
         return true;
     }
 

@@ -50,6 +50,9 @@ internal sealed class OperationCollector
     private bool _canSkipOperations;
     private bool _isAtStart = true;
 
+    /// <summary>Whether the command has named its directory. Otherwise, the shell may know it with or without its links.</summary>
+    private bool _isDirectoryNamed;
+
     private OperationCollector(HostCommand command, OperationContext context)
     {
         _command = command;
@@ -212,11 +215,19 @@ internal sealed class OperationCollector
     {
         string? directory = null;
         if (call is { Program: "cd", Arguments: [var operand] } && statement is { IsNested: false, IsPiped: false, Joiner: null })
+        {
             directory = scope.FindPath(operand);
+            _isDirectoryNamed |= operand.Text.StartsWith('/');
+        }
+
+        // Unlike the kernel, cd removes the name before each `..` without following it.
+        var usesParent = directory is not null && HostPaths.HasParent(directory);
+        if (usesParent)
+            directory = _isDirectoryNamed && directory!.StartsWith('/') ? HostPaths.RemoveParents(directory) : null;
         _context = _context with { Directory = directory, HasLostDirectory = directory is null };
         _isAtStart &= directory is not null;
         if (directory is not null)
-            Add(new(HostOperationKind.EnterDirectory, directory), _context.Account);
+            Add(new(HostOperationKind.EnterDirectory, directory) { UsesParent = usesParent }, _context.Account);
     }
 
     private void Add(HostOperation operation, string? account)
@@ -224,6 +235,12 @@ internal sealed class OperationCollector
         if (operation is { Kind: HostOperationKind.Write, Target: "/dev/null" or "/dev/stdout" or "/dev/stderr" })
             return;
         CheckPaths(operation);
+        if (ListPaths(operation).Where(HostPaths.HasParent).ToList() is [_, ..] paths)
+        {
+            paths.ForEach(RefuseMovedDirectory);
+            operation = operation with { UsesParent = true };
+        }
+
         var isStop = operation is { Kind: HostOperationKind.Service, Name: "stop", IsContainer: false };
         _isAtStart &= isStop || operation is { Kind: HostOperationKind.EnterDirectory } or { Kind: HostOperationKind.Service, Name: "disable" };
         _operations.Add(operation with { Account = account, IsLeadingStop = isStop && _isAtStart, IsExpandedOnHost = _context.ReadsTrees });
@@ -242,6 +259,21 @@ internal sealed class OperationCollector
         var matchesStepFiles = HostPaths.IsStepFile(operation.Source) && PathPatternReader.HasWildcard(operation.Source);
         if (_context.ReadsTrees && (matchesStepFiles || HostPaths.IsStepFile(operation.Target + "/")))
             throw new UnsupportedShellException("a wildcard or a directory among the step's own files");
+    }
+
+    private static string[] ListPaths(HostOperation operation) => operation.Kind switch
+    {
+        HostOperationKind.Service => [],
+        HostOperationKind.Symlink or HostOperationKind.Checkout => [operation.Target],
+        _ => [operation.Target, operation.Source],
+    };
+
+    /// <summary>A moved directory has another parent than the one that a host finds before the step.</summary>
+    private void RefuseMovedDirectory(string path)
+    {
+        var moved = _operations.Where(operation => operation.Kind == HostOperationKind.Move).Select(operation => operation.Source);
+        if (moved.Any(source => HostPaths.IsBelow(path, HostPaths.RemoveParents(source))))
+            throw new UnsupportedShellException($"the path {path}, which leads through a directory that it has moved");
     }
 
     private void RefuseWildcard(string path)

@@ -31,6 +31,9 @@ internal sealed record HostImpact(HostImpacts Kind, string PathStart = "")
     /// <summary>The affected paths, as <see cref="ChangedPaths"/> describes them.</summary>
     public ImmutableArray<string> Paths { get; init; } = PathStart.Length == 0 ? default : [PathStart.TrimEnd('/') + "*"];
 
+    /// <summary>The names of the files that an edit in place rewrites, or a default array for any other change.</summary>
+    public ImmutableArray<string> EditedNames { get; init; }
+
     public static IEnumerable<HostImpact> ListForStep(PlannedStep step) =>
         HostCommandAnalyzer.ReadMatches(step.Command).Impacts.Select(impact => impact with { Paths = ChangedPaths.Anchor(impact.Paths, step) });
 
@@ -131,6 +134,9 @@ public sealed record ProbeCall(
     /// <summary>The <see cref="Operands"/> in their directory, as <see cref="ChangedPaths"/> describes them.</summary>
     internal ImmutableArray<string> Paths { get; init; }
 
+    /// <summary>The last names of the operands, if the list has nothing below them. Otherwise a default array.</summary>
+    internal ImmutableArray<string> Names { get; init; }
+
     /// <summary>Whether a deletion takes everything in a directory, whatever its name or age.</summary>
     internal bool EmptiesDirectory { get; init; }
 
@@ -175,9 +181,14 @@ public sealed record ProbeCall(
 
     public bool DependsOnStep(PlannedStep step) => HostCommandAnalyzer.ReadMatches(step.Command).Impacts.Any(IsDisturbedBy);
 
+    /// <param name="owner">The step of the call.</param>
+    public bool IsChangedByStep(PlannedStep earlier, PlannedStep owner) => HostImpact.ListForStep(earlier).Any(InStep(owner).IsChangedBy);
+
     internal ProbeCall InStep(PlannedStep step) => this with { Paths = ChangedPaths.Anchor(Paths, step) };
 
-    internal bool IsChangedBy(HostImpact impact) => IsDisturbedBy(impact) && !ChangedPaths.AreApart(Paths, impact.Paths);
+    /// <summary>An edit replaces its file, so it matters to a list only if that can be one of the matches.</summary>
+    internal bool IsChangedBy(HostImpact impact) =>
+        IsDisturbedBy(impact) && !ChangedPaths.AreApart(Paths, impact.Paths) && !ChangedPaths.AreDifferentNames(Names, impact.EditedNames);
 
     /// <summary>Compares only the starts of paths. It decides the order of numbered previews, which must stay as it is.</summary>
     internal bool IsDisturbedBy(HostImpact impact) =>

@@ -16,6 +16,10 @@ public static class LoginHome
     /// <param name="path">A path or pattern, as <see cref="PathPatternReader"/> defines them.</param>
     internal static bool MayMatch(string path, ImmutableArray<PlannedHost> hosts)
     {
+        path = HostPaths.RemoveParents(path);
+        // Such a path leaves a home directory, and can lead to its parents or back into it.
+        if (HostPaths.HasParent(path))
+            return true;
         var parts = BracketRegex.Replace(path, "?").TrimEnd('/').Split('/');
         return hosts.Select(host => host.User).Distinct(StringComparer.Ordinal).Any(user => MayMatch(parts, user));
     }

@@ -74,6 +74,9 @@ public sealed record HostOperation(HostOperationKind Kind, string Target)
     /// <summary>Whether a target that links to a directory is replaced instead of entered.</summary>
     public bool KeepsTargetLink => Kind is HostOperationKind.HardLink or HostOperationKind.Symlink && Has("n");
 
+    /// <summary>Whether one of its paths was written with <c>..</c>.</summary>
+    public bool UsesParent { get; init; }
+
     public bool ChangesFiles => Kind is not (HostOperationKind.Service or HostOperationKind.EnterDirectory);
 
     public bool IsContainer => Kind == HostOperationKind.Service && Source.Length > 0;

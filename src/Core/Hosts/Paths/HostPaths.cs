@@ -40,12 +40,40 @@ public static class HostPaths
     internal static bool IsBelow(string path, string directory) => path.StartsWith(directory + "/", StringComparison.Ordinal);
 
     /// <summary>Removes needless slashes and dots. Returns null for a relative path, and for <c>..</c>, whose meaning depends on links.</summary>
-    internal static string? Normalize(string path)
+    internal static string? Normalize(string path) => HasParent(path) ? null : NormalizeOperand(path);
+
+    /// <summary>Like <see cref="Normalize"/>, but leaves <c>..</c> for the host to resolve, unless the plan must know where it leads.</summary>
+    internal static string? NormalizeOperand(string path)
     {
-        var parts = path.Split('/').Where(part => part is not ("" or ".")).ToList();
-        return path.StartsWith('/') && path.Length <= 1024 && !parts.Contains("..") && !path.Any(char.IsControl)
-            ? "/" + string.Join('/', parts)
-            : null;
+        if (!path.StartsWith('/') || path.Length > 1024 || path.Any(char.IsControl))
+            return null;
+        var plain = "/" + string.Join('/', path.Split('/').Where(part => part is not ("" or ".")));
+        var isUnclear = HasParent(plain) && (HasOwnRules(plain) || HasOwnRules(RemoveParents(plain)));
+        return isUnclear ? null : plain;
+
+        static bool HasOwnRules(string path) => IsStepFile(path + "/") || IsProtected(new("write", path));
+    }
+
+    internal static bool HasParent(string path) => (path + "/").Contains("/../", StringComparison.Ordinal);
+
+    /// <summary>
+    /// Resolves <c>..</c> as if no directory were a link, which is what every comparison of planned paths assumes. Never save or show the result.
+    /// </summary>
+    public static string RemoveParents(string path)
+    {
+        if (!HasParent(path))
+            return path;
+        var parts = path.Split('/');
+        List<string> names = [parts[0]];
+        foreach (var part in parts.Skip(1))
+        {
+            if (part == ".." && names is [_, .., not ".."])
+                names.RemoveAt(names.Count - 1);
+            else if (part != ".." || names is not [""])
+                names.Add(part);
+        }
+
+        return names is [""] ? "/" : string.Join('/', names);
     }
 
     public static bool IsProtected(HostChangeItem item) => item.Action == HostChangeItem.Service

@@ -60,7 +60,10 @@ internal static class PathPatternReader
         }
 
         var start = path.Split('/')[0];
-        if (HasWildcard(start) || HostPaths.Normalize("/" + path[start.Length..]) is not { } rest)
+        var firstWildcard = path.AsSpan().IndexOfAny("*?[");
+        if (firstWildcard >= 0 && HostPaths.HasParent(path[firstWildcard..]))
+            return null;
+        if (HasWildcard(start) || HostPaths.NormalizeOperand("/" + path[start.Length..]) is not { } rest)
             return null;
         return start.Length > 0 && rest == "/" ? start : start + rest;
     }

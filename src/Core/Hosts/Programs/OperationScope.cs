@@ -42,11 +42,11 @@ internal sealed class OperationScope(string? directory, string? account, bool re
         {
             _paths.Add(word.Text);
             return PathPatternReader.ToPath(word.Value, directory)
-                ?? throw new UnsupportedShellException($"the path {word.Text}, which has '..', a quoted wildcard or an unknown directory");
+                ?? throw new UnsupportedShellException($"the path {word.Text}, which has a quoted wildcard, an unknown directory or an unclear '..'");
         }
 
         var isComplete = word.Text.StartsWith('/') || directory is null;
-        return HostPaths.Normalize(isComplete ? word.Text : $"{directory}/{word.Text}")
+        return HostPaths.NormalizeOperand(isComplete ? word.Text : $"{directory}/{word.Text}")
             ?? throw new UnsupportedShellException($"the path {word.Text}, which is not a plain absolute path (write the full path, or set 'cwd')");
     }
 
@@ -57,7 +57,7 @@ internal sealed class OperationScope(string? directory, string? account, bool re
             return null;
         if (readsTrees && word.Text is [not '-', ..])
             return PathPatternReader.ToPath(word.Value, directory);
-        return HostPaths.Normalize(word.Text);
+        return HostPaths.NormalizeOperand(word.Text);
     }
 
     public bool IsUsedAsPath(HostWord word) => _paths.Contains(word.Text);

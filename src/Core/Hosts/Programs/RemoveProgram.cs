@@ -33,6 +33,7 @@ internal sealed class RemoveProgram() : FileProgram(Tables)
             Impacts = [.. call.Impacts.Select(impact => impact with { IsCleanup = namedCount == 0 })],
             Enforcement = MatchEnforcement.Limited,
             DependsOn = dependencies,
+            Names = arguments.IsRecursive ? default : ChangedPaths.ListNames(paths),
             EmptiesDirectory = paths.Any(path => path.HasWildcard && Path.GetFileName(path.Pattern?.TrimEnd('/')) is null or "*"),
         };
     }

@@ -36,7 +36,7 @@ internal static class BackupDetector
 
     private static bool InstallsSettings(HostOperation operation)
     {
-        var target = operation.Target;
+        var target = HostPaths.RemoveParents(operation.Target);
         if (!HostPaths.IsBelow(target, "/etc") && !HostPaths.IsBelow(target, "/usr"))
             return false;
         var extendsSource = operation.Source.Length > 0 && target.StartsWith(operation.Source, StringComparison.Ordinal);
@@ -45,7 +45,7 @@ internal static class BackupDetector
 
     /// <summary>A file that is placed in a directory has that directory as its target, and may have any name in it.</summary>
     private static IEnumerable<string> ListPaths(PlannedStep step) =>
-        (step.HostChange?.Items ?? []).Where(item => item.IsChangedPath).Select(item => item.Target.Split('*', '?', '[')[0].TrimEnd('/'));
+        HostUndoRules.ListRestoredPaths(step).Select(path => HostPaths.RemoveParents(path).Split('*', '?', '[')[0].TrimEnd('/'));
 
     private static bool IsWithin(string path, string directory) => (path + "/").StartsWith(directory + "/", StringComparison.Ordinal);
 }

@@ -24,7 +24,9 @@ internal sealed class HostChangePlanner(PlanningContext context)
     /// <summary>Returns whether an automatic rollback would cover every effect of a step that has no rollback.</summary>
     public static bool CanInferRollback(PlannedStep step, PlanningRequest request) =>
         !step.Irreversible && FindCoveredEffects(step, request) is { } effects
-        && (!NeedsExplicitRollback(effects) || (request.CanRunUnsaved && !NeedsGuard(step, effects)));
+        && (!NeedsExplicitRollback(effects) || (request.CanRunUnsaved && !NeedsGuard(step, effects)))
+        // Standing approvals cover plans in which such a step has no rollback.
+        && !(request.OmitsDefaultProtection && effects.Operations.Any(operation => operation.UsesParent));
 
     public static bool CanSaveWithoutGuard(PlannedStep step, PlanningRequest request) =>
         FindCoveredEffects(step, request) is { } effects && !NeedsGuard(step, effects);
@@ -211,7 +213,7 @@ internal sealed class HostChangePlanner(PlanningContext context)
 
     private static bool MayDestroyData(HostOperation operation) => operation.Kind switch
     {
-        _ when HostPaths.IsBelow(operation.Target, "/etc") || HostPaths.IsBelow(operation.Target, "/usr") => false,
+        _ when HostPaths.RemoveParents(operation.Target).Split('/') is ["", "etc" or "usr", _, ..] => false,
         // A name such as data.bak is a backup, which the service does not write.
         HostOperationKind.Copy or HostOperationKind.Move => !operation.Target.StartsWith(operation.Source, StringComparison.Ordinal),
         HostOperationKind.Write => !operation.Has("a"),

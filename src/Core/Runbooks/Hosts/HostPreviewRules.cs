@@ -2,6 +2,7 @@ using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Hosts.Programs;
 using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -115,7 +116,7 @@ internal static class HostPreviewRules
 
     private static bool MayAffect(HostImpact impact, HostChangeItem item)
     {
-        if (!impact.Overlaps(item.Target))
+        if (!impact.Overlaps(HostPaths.RemoveParents(item.Target)))
             return false;
         var isFile = item.Action is not ("cd" or "user" or "group" or HostChangeItem.Service);
         return impact.Paths.IsDefault || (isFile && !ChangedPaths.AreApart(impact.Paths, [item.Target]));

@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Runbooks.Undo;
 using Cavra.Actors.Sessions;
 
@@ -15,7 +16,8 @@ internal sealed class HostUndoRisks : IUndoRiskRules
     public bool IsMaintenance(PlannedStep step) => false;
 
     public IEnumerable<string> ListWrittenPlaces(PlannedStep step) =>
-        HostCommandAnalyzer.AnalyzeSaved(step, step.Command).Operations.Where(WritesContent).Select(operation => operation.Target);
+        HostCommandAnalyzer.AnalyzeSaved(step, step.Command).Operations.Where(WritesContent)
+            .Select(operation => HostPaths.RemoveParents(operation.Target));
 
     private static bool WritesContent(HostOperation operation) => operation.Kind
         is HostOperationKind.Write or HostOperationKind.Edit or HostOperationKind.Copy or HostOperationKind.Install or HostOperationKind.Extract;

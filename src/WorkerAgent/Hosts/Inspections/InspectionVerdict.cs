@@ -2,6 +2,7 @@ using Cavra.Actors.Hosts.Changes;
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Inspections;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Hosts.Preview;
@@ -70,13 +71,14 @@ internal sealed class InspectionVerdict(HostReport report, PlannedStep step, Pla
     private bool PreparesPaths(PlannedStep other)
     {
         var effects = HostCommandAnalyzer.AnalyzeSaved(other, other.Command);
-        var paths = step.HostChange!.Items.SelectMany(item => new[] { item.Target, item.Source }).Select(path => path + "/").ToList();
+        var paths = step.HostChange!.Items.SelectMany(item => new[] { item.Target, item.Source })
+            .Select(path => HostPaths.RemoveParents(path) + "/").ToList();
         if (effects.Problem is not null)
             return !step.HostChange.IsUndoOptional;
         return effects.Operations
             .Where(operation => operation.Kind is not (HostOperationKind.Write or HostOperationKind.Edit or HostOperationKind.Service))
             .Where(operation => operation.Kind != HostOperationKind.EnterDirectory)
             .SelectMany(operation => operation.Kind == HostOperationKind.Move ? [operation.Source, operation.Target] : new[] { operation.Target })
-            .Any(prepared => paths.Exists(path => path.StartsWith(prepared + "/", StringComparison.Ordinal)));
+            .Any(prepared => paths.Exists(path => path.StartsWith(HostPaths.RemoveParents(prepared) + "/", StringComparison.Ordinal)));
     }
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Commands;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Preview;
@@ -35,5 +36,6 @@ internal sealed class EarlierStepSimulator(FileOperationSimulator simulator)
 
     // The final slash makes a prefix mean the same path or a parent directory.
     private static IEnumerable<string> ListPaths(PlannedStep step) => (step.HostChange?.Items ?? [])
-        .SelectMany(item => new[] { item.Target, item.Source }).Where(path => path.StartsWith('/')).Select(path => path.TrimEnd('/') + "/");
+        .SelectMany(item => new[] { item.Target, item.Source }).Where(path => path.StartsWith('/'))
+        .Select(path => HostPaths.RemoveParents(path).TrimEnd('/') + "/");
 }

@@ -36,6 +36,8 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
                 case HostOperationKind.Touch: Touch(operation); break;
                 case HostOperationKind.ChangeMode: ChangeMode(FindExisting(operation.Target, true), operation.Mode!); break;
                 case HostOperationKind.ChangeOwner: ChangeOwner(FindExisting(operation.Target, !operation.Has("h")), operation); break;
+                // If the directory is missing, bash follows the links before `..` instead.
+                case HostOperationKind.EnterDirectory when operation.UsesParent: FindExisting(operation.Target, true); break;
                 default: break;
             }
         }
@@ -268,10 +270,14 @@ internal sealed class FileOperationSimulator(HostFileTree tree, HostAccounts acc
 
     private void MakeDirectory(HostOperation operation)
     {
-        if (operation.Has("p") && tree[tree.Resolve(operation.Target, true)].Kind == HostFileKind.Directory)
+        var isThere = operation.Has("p") && tree[tree.Resolve(operation.Target, true)].Kind == HostFileKind.Directory;
+        // A name before `..` is created even if the path as a whole exists.
+        if (isThere && (!operation.UsesParent || operation.Target == "/"))
             return;
         if (operation.Has("p") && operation.Target != "/")
             MakeDirectory(operation with { Target = HostPaths.GetParent(operation.Target), Mode = null });
+        if (isThere)
+            return;
         var path = tree.Resolve(operation.Target, false);
         if (tree[path].Exists)
             throw PreviewException.ForFailure(path, "already exists");

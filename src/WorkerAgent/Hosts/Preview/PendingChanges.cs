@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Inspections;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 
@@ -45,6 +46,10 @@ internal sealed class PendingChanges
         return !items.Except(own.Items).Any() || !items.Any(item => item.IsChangedPath && own.Items.Any(other => Overlap(item.Target, other.Target)));
     }
 
-    private static bool Overlap(string first, string second) =>
-        first.StartsWith(second, StringComparison.Ordinal) || second.StartsWith(first, StringComparison.Ordinal);
+    private static bool Overlap(string first, string second)
+    {
+        first = HostPaths.RemoveParents(first);
+        second = HostPaths.RemoveParents(second);
+        return first.StartsWith(second, StringComparison.Ordinal) || second.StartsWith(first, StringComparison.Ordinal);
+    }
 }

@@ -145,6 +145,7 @@ internal sealed class HostProbeRunner(StepCommandRunner commands, CommandInvocat
         var builder = new MatchListBuilder(_probe, _command, _step.Redactor)
         {
             HasDependents = call => !_step.IsPreview && call.HasDependents(pending.Change, ListStepsAfterCommand(), invocation.Host!.Name),
+            ExplainEstimate = call => EstimateCause.ForList(call, pending),
             IsEstimate = _step.Planned!.Inspection is { IsEstimate: true },
             EarlierLines = pending is { AreApprovedTogether: true, Change.Inspection: not null } ? pending.Earlier : [],
         };

@@ -17,6 +17,9 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
     /// <summary>Tells whether a call must not spare anything, so that it runs as typed.</summary>
     internal required Func<ProbeCall, bool> HasDependents { get; init; }
 
+    /// <summary>Tells why the plan does not hold a call to its list.</summary>
+    internal required Func<ProbeCall, string> ExplainEstimate { get; init; }
+
     /// <summary>Whether the step is held to none of its lists.</summary>
     internal bool IsEstimate { get; init; }
 
@@ -51,7 +54,7 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
 
     private MatchList BuildList(int index, ProbeCall call, ProbeOutput output)
     {
-        var doubts = ListDoubts(output);
+        var doubts = ListDoubts(call, output);
         var planned = doubts.Count > 0 || IsEstimate ? MatchEnforcement.Estimate : call.Enforcement;
         var isOpen = IsOpen(call, planned, output);
         var enforcement = isOpen ? MatchEnforcement.Estimate : ChooseEnforcement(call, planned, output);
@@ -99,13 +102,14 @@ internal sealed class MatchListBuilder(PlannedProbe probe, ProbedCommand command
     }
 
     /// <summary>Lists the reasons why a call cannot be held to its list.</summary>
-    private static List<string> ListDoubts(ProbeOutput output)
+    private List<string> ListDoubts(ProbeCall call, ProbeOutput output)
     {
         var doubts = output.GetMessages("estimate").ToList();
         if (output.OmittedCount > 0 && !output.Entries.Exists(MatchKeys.IsInside))
             doubts.Add(DescribeOmission(output));
-        if (output.IsNotKnownYet && doubts.Count == 0)
-            doubts.Add("the run itself can change the list");
+        var isEstimate = output.IsNotKnownYet || IsEstimate || call.Enforcement == MatchEnforcement.Estimate;
+        if (isEstimate && doubts.Count == 0)
+            doubts.Add(ExplainEstimate(call));
         return doubts;
     }
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts.Commands;
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Domain.Sessions.Machine.HostChangeRules;
 
@@ -43,7 +44,7 @@ internal static class HostRollbackOrder
     }
 
     private static IEnumerable<string> ListPaths(PlannedStep step) =>
-        (step.HostChange?.Items ?? []).Where(item => item.IsChangedPath).Select(item => item.Target);
+        (step.HostChange?.Items ?? []).Where(item => item.IsChangedPath).Select(item => HostPaths.RemoveParents(item.Target));
 
     private static bool Stops(PlannedStep step, string service)
     {

@@ -1,4 +1,5 @@
 using Cavra.Actors.Hosts.Operations;
+using Cavra.Actors.Hosts.Paths;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
@@ -123,6 +124,6 @@ internal static class LoopPlanner
             items = HostPreviewRules.AnalyzeForUndo(single, []).Operations.SelectMany(HostChangeItems.ListSaved);
         }
 
-        return items.Where(item => item.IsChangedPath).Select(item => item.Target);
+        return items.Where(item => item.IsChangedPath).Select(item => HostPaths.RemoveParents(item.Target));
     }
 }
