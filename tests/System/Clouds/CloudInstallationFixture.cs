@@ -3,6 +3,7 @@ using Cavra.Actors.Installation.Files;
 using Cavra.Actors.SystemTests.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Clouds;
+using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.SystemTests.Clouds;
 
@@ -19,6 +20,8 @@ public sealed class CloudInstallationFixture : IAsyncLifetime
 
     internal RetryingSessionClient Client { get; private set; } = null!;
 
+    internal NotificationProviderStandIn Webhook { get; private set; } = null!;
+
     internal CloudServer Minio { get; } = new();
 
     internal CloudServer Moto { get; } = new();
@@ -30,7 +33,9 @@ public sealed class CloudInstallationFixture : IAsyncLifetime
 
         var servers = Task.WhenAll(Minio.StartMinioAsync(), Moto.StartMotoAsync());
         var folder = Directory.CreateTempSubdirectory("cavra-").FullName;
-        await File.WriteAllTextAsync(Path.Combine(folder, "policy.yaml"), TeamPolicyText.Narrow("preset: team\nsettings: {runbook_failures: as_written}\n"));
+        var policy = TeamPolicyText.Narrow("preset: team\nsettings: {runbook_failures: as_written, standing_approvals: offer}\n");
+        Webhook = await NotificationProviderStandIn.StartAsync();
+        await File.WriteAllTextAsync(Path.Combine(folder, "policy.yaml"), policy);
         await File.WriteAllTextAsync(Path.Combine(folder, "read.key"), CloudServer.ReadKey);
         await File.WriteAllTextAsync(Path.Combine(folder, "write.key"), CloudServer.WriteKey);
         _installation = await RunningInstallation.StartAsync(folder, 1, 0, new Dictionary<string, string>
@@ -40,6 +45,9 @@ public sealed class CloudInstallationFixture : IAsyncLifetime
             ["CAVRA_API__RATE_LIMIT"] = "100000",
             ["CAVRA_API__BURST"] = "100000",
             ["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.1",
+            ["CAVRA_CONNECTORS__ALLOW_PRIVATE"] = Webhook.Target,
+            ["CAVRA_CONNECTORS__HOOK__TYPE"] = "webhook",
+            ["CAVRA_CONNECTORS__HOOK__URL"] = Webhook.Address + "/hook",
             ["CAVRA_VAULT__AWS_STS_ENDPOINT"] = Moto.Url,
             ["AWS_ACCESS_KEY_ID"] = "invented-worker",
             ["AWS_SECRET_ACCESS_KEY"] = "invented-worker-secret",
@@ -60,6 +68,7 @@ public sealed class CloudInstallationFixture : IAsyncLifetime
         {
             Client.Dispose();
             await _installation.DisposeAsync();
+            await Webhook.DisposeAsync();
         }
 
         await Minio.DisposeAsync();

@@ -129,6 +129,8 @@ public sealed class DatabaseQueryTests(DatabaseInstallationFixture fixture)
         await forward.StandardOutput.ReadLineAsync();
 
         (await fixture.RunAsync("sql", "inner", "SELECT count(*) FROM orders", "--csv")).ShouldBe("count\n2000\n");
+        await DumpTests.DownloadAsync(fixture, "inner", "inner.sql", "pg_dump", "--schema-only", "--table=orders");
+        (await File.ReadAllTextAsync(Path.Combine(fixture.Installation.Data.Root, "inner.sql"))).ShouldContain("CREATE TABLE public.orders");
         (await fixture.RunFailingAsync("host", "remove", "bastion")).ShouldContain("inner");
     }
 

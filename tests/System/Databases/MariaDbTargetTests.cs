@@ -18,6 +18,8 @@ public sealed class MariaDbTargetTests(DatabaseInstallationFixture fixture, Mari
 
         (await fixture.RunAsync("db", "check", "maria")).ShouldNotContain("Warning");
         (await fixture.RunAsync("sql", "maria", "SELECT * FROM `stock`", "--csv")).ShouldBe("id,n\n1,5\n2,\n");
+        await DumpTests.DownloadAsync(fixture, "maria", "maria.sql", "mysqldump", "--skip-triggers", "shop", "stock");
+        (await File.ReadAllTextAsync(Path.Combine(fixture.Installation.Data.Root, "maria.sql"))).ShouldContain("(2,NULL)");
         (await fixture.RunAsync("sql", "maria", @"\d stock")).ShouldContain("(2 rows)");
         (await fixture.RunFailingAsync("sql", "maria", "SELECT * FROM seq_1_to_9000000000")).ShouldContain("the result is incomplete");
         (await fixture.RunFailingAsync("sql", "maria", "SELECT nope FROM stock")).ShouldContain("Unknown column 'nope'");
