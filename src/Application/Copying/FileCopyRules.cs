@@ -22,6 +22,9 @@ public static class FileCopyRules
             return command;
         if (upload is { Path: FileCopy.ImportPath, Pod: null } && download is null && command is { Database: not null, Hosts.IsEmpty: true })
             return AddImport(command, upload, errors);
+        if (upload is null && copy is { Path: InputFile.StepFolderPath, Pod: null } && command.Target is not null)
+            return command with { Copy = copy with { IsOutput = true } };
+
         var field = upload is null ? "download" : "upload";
         if (download is { Path: FileCopy.OutputPath, Pod: null } && command is { Text.Length: > 0, Database: null })
             copy = copy with { IsOutput = true };
@@ -57,7 +60,8 @@ public static class FileCopyRules
     /// <summary>Refuses a transfer that the caller may not perform.</summary>
     public static Refusal? CheckCaller(AdHocCommand command, Actor actor)
     {
-        if (actor.Source == SessionSource.Person || command.GetAllCommands().FirstOrDefault(item => item.Copy is { IsOutput: true }) is not { } saved)
+        var saved = command.GetAllCommands().FirstOrDefault(item => item.Copy is { IsOutput: true, IsFolder: false });
+        if (actor.Source == SessionSource.Person || saved is null)
             return null;
         if (saved is { Hosts.IsEmpty: true, Target: null })
             return Refusal.Create(ApiError.Forbidden, "Only a person can save the values of a Secret.");

@@ -35,7 +35,10 @@ public static class CommandRules
     {
         if (command is not { DefaultNamespace: null, Files: null } && command is not { Hosts.IsEmpty: true, Database: null, Text: not "" })
             errors.Fail(command.Files is null ? "default_namespace" : "files", "is only for a command in a cluster");
-        if (command.Folder is not null && command is not { Text: not "", Database: null, Cwd: null, Shell: null, Copy: null, Files: null })
+        if (command is { Copy.IsFolder: true } and not { Folder: not null, Rollback: null })
+            errors.Fail("download", "needs 'folder' for this path, and cannot be combined with 'rollback'");
+        var isPlain = command is { Text: not "", Database: null, Cwd: null, Shell: null, Copy: null or { IsFolder: true }, Files: null };
+        if (command.Folder is not null && !isPlain)
             errors.Fail("folder", "needs 'command', and cannot be combined with 'database', 'cwd', 'shell', 'files' or a copy");
     }
 
@@ -75,9 +78,12 @@ public static class CommandRules
     {
         if (!isTyped || command.PausesOnFailure || !command.GetAllCommands().All(IsPlain))
             errors.Fail("wrapped",
-                "requires 'hosts', 'cluster' or 'database', and cannot be combined with 'runbook_id', 'block', 'shell', 'rollback' or 'pause_on_failure'");
-        return command with { IsWrapped = true, Then = [.. command.Then.Select(next => next with { IsWrapped = true })] };
+                "requires a target, and cannot be combined with 'runbook_id', 'block', 'shell', 'rollback' or 'pause_on_failure'");
+        return MarkWrapped(command) with { Then = [.. command.Then.Select(MarkWrapped)] };
     }
+
+    private static AdHocCommand MarkWrapped(AdHocCommand command) =>
+        command with { IsWrapped = true, Folder = command.Folder is { } folder ? folder with { IsFromWrapper = true } : null };
 
     private static void CheckRunbook(AdHocCommand command, FieldErrors errors)
     {
@@ -96,6 +102,6 @@ public static class CommandRules
         if (command.Shell is not null) errors.Fail("shell", "cannot be combined with 'block'");
     }
 
-    private static bool IsPlain(AdHocCommand command) => command.Shell is null && (command.Rollback is null || command.IsRollbackDefault)
-        && (command.Cluster is not null || command.Database is not null || !command.Hosts.IsEmpty);
+    private static bool IsPlain(AdHocCommand command) =>
+        command is { Shell: null, HasTargets: true } && (command.Rollback is null || command.IsRollbackDefault);
 }

@@ -2,7 +2,6 @@ using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Cli.Wrap.Processes;
-using Cavra.Actors.Cli.Wrap.State;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Wire;
 
@@ -14,18 +13,16 @@ namespace Cavra.Actors.Cli.Wrap;
 /// </summary>
 internal static class DropInInstaller
 {
-    internal static readonly string[] Names = [.. DropIns.All.Select(program => program.Name)];
-
     /// <summary>Returns the directory of the programs, and the environment variables that select them.</summary>
     [UnsupportedOSPlatform("windows")]
-    internal static (string Programs, Dictionary<string, string?> Variables) Install(CliContext context)
+    internal static (string Programs, Dictionary<string, string?> Variables) Install(CliContext context, string[] names)
     {
         var launcher = FormatLauncher();
-        var formerStartup = context.GetVariable("BASH_ENV");
-        var variant = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(launcher + formerStartup)));
+        var settings = string.Join('\0', [launcher, context.GetVariable("BASH_ENV") ?? "", .. names]);
+        var variant = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(settings)));
         var root = Path.Combine(FindCache(context), variant[..16]);
         var programs = Path.Combine(root, RealPrograms.DropInFolderName);
-        foreach (var name in Names)
+        foreach (var name in names)
         {
             // Other wrappers use the same files, so each appears complete and executable. A shell would otherwise go on to the real program.
             var draft = Path.Combine(programs, $".{name}.{Guid.NewGuid():N}");
@@ -34,15 +31,11 @@ internal static class DropInInstaller
             File.Move(draft, Path.Combine(programs, name), overwrite: true);
         }
 
-        if (programs.Contains(Path.PathSeparator, StringComparison.Ordinal) || !NativeProcess.CanExecute(Path.Combine(programs, Names[0])))
+        if (programs.Contains(Path.PathSeparator, StringComparison.Ordinal) || !NativeProcess.CanExecute(Path.Combine(programs, names[0])))
             throw new CliFailureException($"programs cannot run from {programs}. Set XDG_CACHE_HOME to a directory without a colon or noexec.");
-        var startup = Path.Combine(root, "bash-env");
-        PrivateFile.WriteAtomically(startup, FormatBashStartup(programs, formerStartup));
-        return (programs, new(StringComparer.Ordinal)
-        {
-            ["PATH"] = $"{programs}{Path.PathSeparator}{context.GetVariable("PATH") ?? "/usr/bin:/bin"}",
-            ["BASH_ENV"] = startup,
-        });
+        var variables = new ShellStartupWriter(context, root, programs).Write();
+        variables["PATH"] = $"{programs}{Path.PathSeparator}{context.GetVariable("PATH") ?? "/usr/bin:/bin"}";
+        return (programs, variables);
     }
 
     private static string FindCache(CliContext context)
@@ -60,18 +53,5 @@ internal static class DropInInstaller
         // A call ends without the runtime's shutdown, which would leave the debugger's pipes behind.
         var setting = ManagedCliLauncher.IsManagedProcess ? "export DOTNET_EnableDiagnostics=0\n" : "";
         return $"{setting}exec {ShellQuoting.FormatCommand([.. words, DropInCall.Argument])}";
-    }
-
-    /// <summary>Bash reads this file after the login profile, which can have replaced the PATH.</summary>
-    private static string FormatBashStartup(string programs, string? former)
-    {
-        var folder = ShellQuoting.QuoteAlways(programs);
-        var inherited = former is null ? "" : $"[ ! -r {ShellQuoting.QuoteAlways(former)} ] || . {ShellQuoting.QuoteAlways(former)}\n";
-        return inherited + $$"""
-            if [ -n "${{{WrapFolder.Variable}}-}" ]; then
-              case $PATH in {{folder}}:*) ;; *) PATH={{folder}}:$PATH ;; esac
-            fi
-
-            """;
     }
 }

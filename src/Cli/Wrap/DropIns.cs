@@ -1,5 +1,6 @@
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Wrap.Calls;
+using Cavra.Actors.Cli.Wrap.Clouds;
 using Cavra.Actors.Cli.Wrap.Dumps;
 using Cavra.Actors.Cli.Wrap.Kube;
 using Cavra.Actors.Cli.Wrap.Sql.MySql;
@@ -38,7 +39,11 @@ internal static class DropIns
         DumpDropIn.ForMySql("mariadb-dump"),
     ];
 
-    internal static DropIn Find(string name) => All.Single(program => program.Name == name);
+    /// <summary>Any other program has a drop-in because a cloud lists it.</summary>
+    internal static DropIn Find(string name) => All.FirstOrDefault(program => program.Name == name) ?? ForCloud(name);
+
+    private static DropIn ForCloud(string name) =>
+        new(name, (context, words) => CloudDropIn.TranslateAsync(context, name, words)) { IsOffline = words => CloudPrograms.IsOffline(name, words) };
 
     private static DropIn ForCluster(string name) =>
         new(name, (context, words) => KubeDropIn.TranslateAsync(context, name, words)) { IsOffline = words => KubeArguments.IsOffline(name, words) };

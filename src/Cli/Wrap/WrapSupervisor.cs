@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Wrap.Calls;
@@ -108,7 +109,16 @@ internal sealed class WrapSupervisor(ApiCommandContext interruptible, WrapFolder
     {
         await (Lease?.RenewIfDueAsync(call) ?? Task.CompletedTask);
         await new WrappedRuns(call, settings).WithdrawAbandonedAsync(folder);
+        var ledger = folder.Read();
+        foreach (var run in ledger.Downloads.Where(run => !ledger.Calls.Exists(other => other.Run == run)))
+        {
+            await DiscardDownloadAsync(call, run);
+            folder.Update(current => current.Downloads.Remove(run));
+        }
     }
+
+    private static Task DiscardDownloadAsync(ApiCommandContext call, long run) =>
+        new ChunkClient(call).DiscardAsync($"{call.Client.Executions[run].Path}/download");
 
     private async Task FinishAsync()
     {
@@ -118,6 +128,8 @@ internal sealed class WrapSupervisor(ApiCommandContext interruptible, WrapFolder
         final.Notices.ForEach(call.Printer.PrintStatus);
         if (final.StoppedScripts.TryGetValue(CallAncestry.WholeProgram, out var cause))
             call.Printer.PrintStatus($"cavra: warning: {settings.Program} could make no more changes after {cause}");
+
+        await Task.WhenAll(final.Downloads.Take(MaxCheckedRuns).Select(run => DiscardDownloadAsync(call, run)));
 
         // The program can write the ledger, but must not make the wrapper act on other tickets.
         foreach (var ticket in final.Tickets.Values.Intersect(CallLedger.ListPossibleTickets(settings.Ticket), StringComparer.Ordinal))

@@ -48,7 +48,9 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, ISessionJourn
         await _gate.RunAsync(request.Session, request.Targets, async () => blockers = await AcquireOrEnqueueAsync(request));
         if (blockers.IsEmpty)
         {
-            var actions = await store.GetActionsSinceAsync(Tenant, request.Targets, time.GetUtcNow() - MaxBudgetWindow, CancellationToken.None);
+            // A budget counts the actions on a whole cloud, although its step locks only a scope.
+            ImmutableArray<string> counted = [.. request.Targets.Union(request.Targets.Select(TargetLockNames.GetOutermostTarget))];
+            var actions = await store.GetActionsSinceAsync(Tenant, counted, time.GetUtcNow() - MaxBudgetWindow, CancellationToken.None);
             return new() { Taken = true, Actions = actions };
         }
 

@@ -11,6 +11,9 @@ internal sealed class ScratchDirectory : IDisposable
 {
     private string? _path;
 
+    /// <summary>The directory on the worker, or null if the command has none.</summary>
+    internal string? Location => _path;
+
     /// <summary>Creates the directory and returns its mount.</summary>
     /// <param name="ownerId">The step's user ID, or null for the current process's user.</param>
     internal SandboxBindMount CreateMount(StepExecution step, string target, int? ownerId)

@@ -2,6 +2,7 @@ using Cavra.Actors.Hosts.Terminals;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
+using Cavra.Actors.WorkerAgent.Execution.Folders;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.Hosts.Connections;
@@ -58,6 +59,7 @@ internal sealed class StepCommandRunner
             null when invocation is { Purpose: null, Step.ApprovedPreview: HostMatches { HasLimits: true } approved } =>
                 LimitedCommandRunner.RunAsync(this, invocation, approved, cancellationToken),
             null => RunProcessAsync(invocation with { Step = AddCarriedSecrets(invocation.Step, invocation.Host) }, cancellationToken),
+            { IsFolder: true } => RunProcessAsync(invocation, cancellationToken),
             { Upload: { } file } => new UploadSender(invocation, file, _time).RunAsync(RunProcessAsync, cancellationToken),
             _ => new DownloadReceiver(invocation, _time).RunAsync(RunProcessAsync, cancellationToken),
         };
@@ -115,6 +117,8 @@ internal sealed class StepCommandRunner
         // A host that has not run this script may run a forced command instead of a shell.
         if (started.Running.Process is RemoteCommandProcess { NextShell: { } nextShell } && result.HasStartedOnHost)
             nextShell.Start();
+        if (step.Planned?.Copy is { IsFolder: true } && scratch.Location is { } folder)
+            result = await new CreatedFileSender(invocation, folder, _time).SendAsync(result, cancellationToken);
         var stopUploads = StepGrace.GetSeconds(step.Planned) > 0 ? step.GraceEnded : cancellationToken;
         if (invocation.HostOutputReader is null && step.Uploader is { } uploader)
             result = await _artifacts.SaveArtifactsAsync(uploader, step, invocation.Host, result, invocation.Pump, stopUploads);

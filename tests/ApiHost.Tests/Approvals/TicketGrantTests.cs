@@ -50,6 +50,22 @@ public sealed class TicketGrantTests(ApiFixture fixture)
     }
 
     [Theory]
+    [InlineData(true, MarkedTeam.Ticket, "executing")]
+    [InlineData(true, "OTHER-1", "waiting_for_approval")]
+    [InlineData(false, MarkedTeam.Ticket, "waiting_for_approval")]
+    public async Task WrappedAgent_GetsAnHourForItsTicket_IfTheApproverAgrees(bool extends, string ticket, string state)
+    {
+        await using var site = await GrantScenario.CreateAsync(fixture.CreateTenant(), Policy);
+        var token = await TwoTeams.Expect(site.Teams.Member.PostAsync("/api/v1/agent-tokens", new { agent = "claude" }));
+        var agent = fixture.Host.CreateClient(token["secret"].ToString());
+        await ApproveAsync(site, await site.StartAsync(client: agent), extends, null);
+
+        var run = await site.StartRequestAsync(new { command = "sudo ls /opt", hosts = (string[])["pay-1"], ticket_id = ticket }, agent);
+
+        (await GetStateAsync(site, run)).ShouldBe(state);
+    }
+
+    [Theory]
     [InlineData(true, "sudo qshape deferred", "executing")]
     [InlineData(false, "sudo qshape deferred", "waiting_for_approval")]
     [InlineData(true, "sudo qshape active", "waiting_for_approval")]

@@ -12,7 +12,7 @@ public sealed class TerraformSampleTests(CloudInstallationFixture fixture) : IAs
 
     private readonly List<long> _runs = [];
 
-    /// <summary>An active run would keep the cloud locked for the other tests.</summary>
+    /// <summary>An active run would keep its locks for the other tests.</summary>
     public async ValueTask DisposeAsync()
     {
         foreach (var run in _runs)

@@ -144,8 +144,9 @@ public sealed partial class WrapTests
             ssh-agent sh -c '{cli} 2>&1; echo empty; ssh-add -q key; {cli} 2>&1'
             """);
 
-        result.Lines[0].ShouldBe("empty");
-        result.Lines[1].ShouldMention("warning ... SSH agent");
+        var reports = result.Output.Split("empty\n");
+        reports[0].ShouldNotContain("SSH agent");
+        reports[1].ShouldMention("warning ... SSH agent");
     }
 
     [Fact]

@@ -104,6 +104,8 @@ internal sealed class WrappedProgram(RunningInstallation installation, WrapFixtu
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
+        foreach (var name in start.Environment.Keys.Where(name => name is "ZDOTDIR" || name.StartsWith("AWS_", StringComparison.Ordinal)).ToList())
+            start.Environment.Remove(name);
         foreach (var name in (string[])["KUBECONFIG", "SSH_AUTH_SOCK", "XDG_CONFIG_HOME", "XDG_CACHE_HOME", "CAVRA_API", "CAVRA_TOKEN", "CAVRA_CONTEXT", "BASH_ENV"])
             start.Environment.Remove(name);
         start.Environment["PATH"] = $"{WrapFixture.SearchPath}:{start.Environment["PATH"]}";

@@ -24,6 +24,9 @@ internal sealed class CallOutputView(CallContext context, long run, string ticke
     /// <summary>Who rejected the request and why, or null.</summary>
     internal string? Rejection { get; private set; }
 
+    /// <inheritdoc cref="WrappedCall.TranslateOutput"/>
+    internal Func<string, string>? Translate { get; init; }
+
     internal bool IsRolledBack { get; private set; }
 
     internal bool HasStarted { get; private set; }
@@ -60,7 +63,7 @@ internal sealed class CallOutputView(CallContext context, long run, string ticke
                 HasStarted = true;
                 break;
             case "execution.step.output" when !payload.IsRollback:
-                Write(payload.ChunkType, payload.Data);
+                Write(payload.ChunkType, Translate?.Invoke(payload.Data) ?? payload.Data);
                 break;
             case "execution.inspection.output":
                 PreviewTail = KeepEnd(PreviewTail + payload.Data, 2000);

@@ -30,7 +30,7 @@ internal sealed class CallRunner(CallContext context, WrappedCall call, CallAnce
         var (session, record) = await StartOrJoinAsync();
         var run = new WatchedSession(session, 0);
         var isTransfer = call.Effect != CallEffect.Unknown || call.Result is not null;
-        await using var view = new CallOutputView(context, run.Id, call.Ticket, isTransfer);
+        await using var view = new CallOutputView(context, run.Id, call.Ticket, isTransfer) { Translate = call.TranslateOutput };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.Api.CancellationToken);
         var monitor = MonitorAsync(record, stop);
         try

@@ -33,7 +33,7 @@ internal sealed class DropInCall(CliContext console, string program, string[] ar
         catch (ProgramFailureException failure)
         {
             await console.Error.WriteLineAsync($"{program}: {TerminalTextEscaper.EscapeLine(failure.Message)}");
-            return ExitCodes.Failed;
+            return failure.ExitCode;
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {

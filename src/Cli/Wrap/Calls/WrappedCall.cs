@@ -31,6 +31,9 @@ internal sealed record WrappedCall(string Ticket, string Fingerprint, Func<Task<
     /// <summary>Standard input that was silent when the call started, or null.</summary>
     internal Task<int>? LateInput { get; init; }
 
+    /// <summary>Turns the worker's paths in the program's output into the caller's.</summary>
+    internal Func<string, string>? TranslateOutput { get; init; }
+
     /// <param name="salt">Keeps the ledger from helping anyone guess a short secret in another wrapper.</param>
     internal static string ComputeFingerprint(string salt, IEnumerable<string> words, params IEnumerable<byte[]> contents)
     {
@@ -47,5 +50,5 @@ internal sealed record WrappedCall(string Ticket, string Fingerprint, Func<Task<
     }
 }
 
-/// <summary>A failure that the real program would have had too, so it neither exits with 255 nor stops the script.</summary>
-internal sealed class ProgramFailureException(string message) : CliFailureException(message);
+/// <summary>A failure that the real program would have had too, so it has that program's exit code, and does not stop the script.</summary>
+internal sealed class ProgramFailureException(string message, int exitCode = ExitCodes.Failed) : CliFailureException(message, exitCode);

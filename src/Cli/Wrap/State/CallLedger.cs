@@ -15,6 +15,9 @@ internal sealed class CallLedger
     /// <summary>The messages that the wrapper has yet to print.</summary>
     public List<string> Notices { get; set; } = [];
 
+    /// <summary>The runs whose downloads the wrapper discards, once no call can need them.</summary>
+    public HashSet<long> Downloads { get; set; } = [];
+
     /// <summary>The number of changes so far, which tells whether an earlier read is still current.</summary>
     public int ChangeCount { get; set; }
 

@@ -25,6 +25,18 @@ internal sealed record WrapSettings(string Id, string Api, string Ticket, string
 
     /// <summary>The contexts of the user's own kubeconfig that lead to a cluster on loopback.</summary>
     public string[] LocalContexts { get; init; } = [];
+
+    /// <summary>The clouds for the calls that select none.</summary>
+    public string[] Clouds { get; init; } = [];
+
+    /// <summary>The fingerprints of the variables that can select a cloud, as the wrapper found them.</summary>
+    public Dictionary<string, string> InheritedVariables { get; init; } = new(StringComparer.Ordinal);
+
+    /// <summary>The ignored files and credential files that calls can send.</summary>
+    public string[] Includes { get; init; } = [];
+
+    /// <summary>The files that calls leave out of the directories that they send.</summary>
+    public string[] Excludes { get; init; } = [];
 }
 
 /// <param name="StartTime">Tells the process from a later one with the same ID.</param>

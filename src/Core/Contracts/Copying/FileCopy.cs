@@ -44,6 +44,9 @@ public sealed record FileCopy(string Path, [property: JsonIgnore(Condition = Jso
 
     [JsonIgnore] public bool NeedsCluster => Pod is not null;
 
+    /// <summary>Whether the output is a tar archive of what the command has changed in its folder.</summary>
+    [JsonIgnore] public bool IsFolder => IsOutput && Path == InputFile.StepFolderPath;
+
     public static int CountChunks(long size) => (int)((size + ChunkBytes - 1) / ChunkBytes);
 }
 

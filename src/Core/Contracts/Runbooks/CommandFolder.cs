@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;
@@ -28,4 +29,7 @@ public sealed record CommandFolder(string Name, string Sha256)
 
     /// <summary>The files and directories whose names occur in the command or its scripts. Empty if the archive is too large to read.</summary>
     [Id(5)] public ImmutableArray<string> NamedPaths { get; init; } = [];
+
+    /// <summary>Whether a wrapper has packed the files that the command names. They keep their times, by which a sync decides.</summary>
+    [Id(1120), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsFromWrapper { get; init; }
 }

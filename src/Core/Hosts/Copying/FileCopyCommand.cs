@@ -39,6 +39,8 @@ public static class FileCopyCommand
 
     internal static string FormatTitle(FileCopy copy, string command)
     {
+        if (copy.IsFolder)
+            return command;
         if (copy.Export is not null)
             return $"export: {command.ReplaceLineEndings(" ")}";
         if (copy.IsImport)
@@ -53,6 +55,8 @@ public static class FileCopyCommand
     /// <summary>Returns the field that approvals and evidence show.</summary>
     internal static NamedValue Describe(FileCopy copy)
     {
+        if (copy.IsFolder)
+            return new("download", "only the requester gets the files that the command creates, in which secrets are not masked");
         if (copy.IsOutput)
             return new("download", "the requester saves the output to a local file, with its secrets unmasked");
         if (copy.Export is { } statement)

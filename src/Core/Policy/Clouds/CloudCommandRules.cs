@@ -35,7 +35,7 @@ internal sealed class CloudCommandRules(PlannedCloud cloud) : ITargetCommandRule
         if (question.Login == TargetLogins.Read)
             return true;
         return facts.Opaque.Count == 0 && facts.Commands.All(command => ReadOnlyStepAnalyzer.IsReadOnlyInvocation(command, facts, data)
-            || (IsOwnProgram(command, data) && CloudVerbs.NamesRead(command)));
+            || (IsOwnProgram(command, data) && (CloudVerbs.NamesRead(command) || IsDownload(question, command))));
     }
 
     public bool IsKnownProgram(AnalyzedCommand command, PolicyData data) => IsOwnProgram(command, data)
@@ -69,6 +69,9 @@ internal sealed class CloudCommandRules(PlannedCloud cloud) : ITargetCommandRule
             ? new(TargetCommandRules.ReadRuleId, $"This read needs approval, because {ExplainRead(question, facts, data)}.")
             : new(TargetCommandRules.ChangeRuleId, $"A command that can change the cloud {cloud.Name} needs approval."));
     }
+
+    private static bool IsDownload(PolicyQuestion question, AnalyzedCommand command) =>
+        question.Copy is { IsFolder: true } && CloudVerbs.CopiesToLocalFiles(command);
 
     private bool IsOwnProgram(AnalyzedCommand command, PolicyData data) =>
         cloud.Programs.Contains(command.Program) && CommandRuleMatcher.IsTrustedProgramPath(data, command.Path);

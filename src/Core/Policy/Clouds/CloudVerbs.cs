@@ -53,6 +53,15 @@ internal static class CloudVerbs
         return IsFinalRead(command, call) || !ListKeywords(command, call).Any(word => IsChange(word.Text));
     }
 
+    /// <summary>Returns whether the command only copies objects to the machine on which it runs.</summary>
+    public static bool CopiesToLocalFiles(AnalyzedCommand command) =>
+        Transfer.Parse([new(command.Program), .. command.Arguments]) is
+        {
+            Syntax.Name: "aws" or "gcloud", Moves: false, MayPrune: false, Destination: { Dynamic: false } destination,
+        } transfer
+        && !transfer.Syntax.IsRemote(destination) && command.Arguments.Count(transfer.Syntax.IsRemote) == 1
+        && transfer.Sources.TrueForAll(transfer.Syntax.IsRemote);
+
     private static bool CopiesToOutput(AnalyzedCommand command)
     {
         var operands = ListOperands(command).ConvertAll(word => word.Text);

@@ -8,7 +8,8 @@ internal static class TypedFolderFormatter
     public static IEnumerable<NamedValue> ListNotices(CommandFolder folder)
     {
         var commit = folder.Commit is null ? "not from a Git commit" : $"at commit {folder.Commit}";
-        yield return new("folder", $"{folder.Name}, {commit}, according to the requester's client");
+        var origin = folder.IsFromWrapper ? "the local files that the command names" : $"{folder.Name}, {commit}";
+        yield return new("folder", $"{origin}, according to the requester's client");
         if (!folder.Uncommitted.IsEmpty)
             yield return new("uncommitted", string.Join('\n', folder.Uncommitted));
         if (!folder.Omitted.IsEmpty)

@@ -153,7 +153,7 @@ public static partial class CloudFieldDefinitions
         {
             Provider = provider,
             Endpoints = ["*.googleapis.com:443"],
-            Programs = ["gcloud", "gsutil"],
+            Programs = ["gcloud"],
             CheckCommand = "gcloud projects list --limit=1",
         },
         _ => cloud with { Provider = provider },

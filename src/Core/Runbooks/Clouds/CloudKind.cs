@@ -13,7 +13,7 @@ internal sealed class CloudKind : WorkerTargetKind<InventoryCloud>
 
     public override string Name => InventoryCloud.KindName;
 
-    public override ImmutableArray<object> Rules { get; } = [new CloudStepPlanner()];
+    public override ImmutableArray<object> Rules { get; } = [new CloudStepPlanner(), new CloudLockPlanner()];
 
     public override TargetAccess DescribeAccess(PlannedStep step)
     {

@@ -6,7 +6,8 @@ using Cavra.Actors.Runbooks.Clouds.Transfers;
 namespace Cavra.Actors.Runbooks.Clouds;
 
 /// <summary>A word of a command that names a path on the machine where it runs.</summary>
-internal sealed record LocalOperand(ShellWord Word, bool IsDestination);
+/// <param name="Index">Its position among the arguments.</param>
+internal sealed record LocalOperand(int Index, ShellWord Word, bool IsDestination);
 
 /// <summary>
 /// Finds the local paths in a call of a cloud's program. It knows only the conventions that such programs share: a transfer has a URL on one
@@ -14,16 +15,18 @@ internal sealed record LocalOperand(ShellWord Word, bool IsDestination);
 /// </summary>
 internal static class LocalOperandFinder
 {
+    public static readonly FrozenSet<string> Streams = WordSet.FromText("- /dev/stdin /dev/stdout /dev/stderr /dev/null");
+
     private static readonly FrozenSet<string> TransferVerbs = WordSet.FromText("cp mv sync rsync");
 
-    private static readonly FrozenSet<string> Streams = WordSet.FromText("- /dev/stdin /dev/stdout /dev/stderr /dev/null");
+    public static IEnumerable<LocalOperand> Find(AnalyzedCommand command) =>
+        Find(command.Program, command.Arguments).Where(operand => !Streams.Contains(operand.Word.Text));
 
-    public static IEnumerable<LocalOperand> Find(AnalyzedCommand command)
+    /// <summary>Also returns the words that name standard streams.</summary>
+    public static IEnumerable<LocalOperand> Find(string program, IReadOnlyList<ShellWord> words)
     {
-        var words = command.Arguments;
         var verb = words.ToList().FindIndex(word => !word.Dynamic && TransferVerbs.Contains(word.Text));
-        var found = verb >= 0 && words.Skip(verb).Any(IsUrl) ? FindInTransfer(command, verb) : FindInArguments(command);
-        return found.Where(operand => !Streams.Contains(operand.Word.Text));
+        return verb >= 0 && words.Skip(verb).Any(IsUrl) ? FindInTransfer(program, words, verb) : FindInArguments(program, words);
     }
 
     /// <summary>Returns whether a word besides the source and the destination is computed, so that it could be any option.</summary>
@@ -50,10 +53,9 @@ internal static class LocalOperandFinder
 
     private static bool MayTakeValue(ShellWord word) => IsOption(word) && !word.Text.Contains('=', StringComparison.Ordinal);
 
-    private static IEnumerable<LocalOperand> FindInTransfer(AnalyzedCommand command, int verb)
+    private static IEnumerable<LocalOperand> FindInTransfer(string program, IReadOnlyList<ShellWord> words, int verb)
     {
-        var words = command.Arguments;
-        var syntax = TransferSyntax.For(command.Program);
+        var syntax = TransferSyntax.For(program);
         var operands = ListOperands(words, verb, syntax);
 
         // Unknown options count as switches, unless the command has two operands without their values.
@@ -63,13 +65,12 @@ internal static class LocalOperandFinder
 
         // A word that is computed entirely may be a URL.
         return operands.Where(index => !syntax.IsRemote(words[index]) && (!words[index].Dynamic || words[index].IsPattern))
-            .Select(index => new LocalOperand(FindFileUrl(words[index]) ?? words[index], index == operands[^1] && operands.Count > 1));
+            .Select(index => new LocalOperand(index, FindFileUrl(words[index]) ?? words[index], index == operands[^1] && operands.Count > 1));
     }
 
-    private static IEnumerable<LocalOperand> FindInArguments(AnalyzedCommand command)
+    private static IEnumerable<LocalOperand> FindInArguments(string program, IReadOnlyList<ShellWord> words)
     {
-        var words = command.Arguments;
-        var writesFile = command.Program == "aws" && words.Any(word => word.Text is "get-object" or "invoke");
+        var writesFile = program == "aws" && words.Any(word => word.Text is "get-object" or "invoke");
         for (var index = 1; index < words.Count; index++)
         {
             var word = words[index];
@@ -80,11 +81,11 @@ internal static class LocalOperandFinder
                 continue;
 
             if (FindFileUrl(word) is { } file)
-                yield return new(file, IsDestination: false);
+                yield return new(index, file, IsDestination: false);
             else if (IsOutputOption(option) || (writesFile && option == "" && word.Text is not ("get-object" or "invoke" or "s3api" or "lambda")))
-                yield return new(word, IsDestination: true);
+                yield return new(index, word, IsDestination: true);
             else if (IsInputOption(option) || word.Text is "." or ['.', '/', ..] or ['.', '.', '/', ..])
-                yield return new(word, IsDestination: false);
+                yield return new(index, word, IsDestination: false);
         }
     }
 

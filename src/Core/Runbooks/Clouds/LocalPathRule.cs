@@ -69,7 +69,7 @@ internal sealed class LocalPathRule(PlannedStep step, PlanningRequest request)
     {
         var path = operand.Word.Text;
         if (operand.IsDestination)
-            return DescribeDestination(path);
+            return IsDownloaded(path, directory) ? null : DescribeDestination(path);
         if (step.TypedFolder is not { } folder)
             return $"The command reads {path} on your machine, but it runs on a worker. Send the files with --folder DIR, and name them relative to it.";
         if (directory is null && path is not ['/' or '~', ..])
@@ -82,6 +82,9 @@ internal sealed class LocalPathRule(PlannedStep step, PlanningRequest request)
             return $"{path} is outside the folder {folder.Name}. Name files relative to the folder.";
         return operand.Word.IsPattern || inCopy.Exists(SentFolder.FromStep(step)!.Contains) ? null : $"The folder {folder.Name} does not contain {path}.";
     }
+
+    private bool IsDownloaded(string path, string? directory) =>
+        step.Copy is { IsFolder: true } && directory is not null && StepFolder.IsInCopy(WorkerPath.Combine(directory, path));
 
     /// <summary>An author who writes <c>/work</c>, sets <c>cwd</c> or changes the directory means the worker.</summary>
     private string? CheckRunbookOperand(LocalOperand operand, string? directory)

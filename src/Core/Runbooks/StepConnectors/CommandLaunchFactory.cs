@@ -17,10 +17,6 @@ internal static class CommandLaunchFactory
 {
     private const string ScriptFileName = "script";
 
-    // Unpack inside the sandbox, because the runbook's author controls the archive. The step's variables must not affect tar.
-    private const string UnpackScript =
-        $"/usr/bin/env -i PATH=/usr/bin:/bin tar -x -p -m -o -f \"$1\" -C {StepFolder.CopyPath} && cd \"$2\" && shift 2 && exec \"$@\"";
-
     /// <summary>
     /// Creates the launch for a command. A script with a shebang is passed to its interpreter as a file, as the kernel would do, so no
     /// interpreter-specific option is needed.
@@ -33,13 +29,18 @@ internal static class CommandLaunchFactory
             return launch;
         // A subdirectory of the copy does not exist until the archive is unpacked.
         var startsInCopy = StepFolder.IsInCopy(call.Step.WorkingDirectory);
+        var unpack = FormatUnpackScript(call.Step.TypedFolder is { IsFromWrapper: true } ? "--warning=no-timestamp" : "-m");
         return launch with
         {
-            Argv = ["/bin/sh", "-c", UnpackScript, "cavra", archive.Path, startsInCopy ? call.Step.WorkingDirectory : ".", .. launch.Argv],
+            Argv = ["/bin/sh", "-c", unpack, "cavra", archive.Path, startsInCopy ? call.Step.WorkingDirectory : ".", .. launch.Argv],
             ScratchDirectory = StepFolder.CopyPath,
             StartDirectory = startsInCopy ? StepFolder.CopyPath : null,
         };
     }
+
+    /// <summary>Unpacks inside the sandbox, because the runbook's author controls the archive. The step's variables must not affect tar.</summary>
+    private static string FormatUnpackScript(string timeOption) =>
+        $"/usr/bin/env -i PATH=/usr/bin:/bin tar -x -p {timeOption} -o -f \"$1\" -C {StepFolder.CopyPath} && cd \"$2\" && shift 2 && exec \"$@\"";
 
     private static ConnectorLaunch CreateLaunch(StepCommand command, AdHocShellScript? defaultShell)
     {

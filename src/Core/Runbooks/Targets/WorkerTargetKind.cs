@@ -10,7 +10,7 @@ namespace Cavra.Actors.Runbooks.Targets;
 
 /// <summary>
 /// The base of a kind that steps name with <c>target: KIND/NAME</c>. Their commands run on the worker, with the target's endpoints and
-/// credentials. A change locks the whole target, and any edit apart from its labels stops a planned step.
+/// credentials. By default, a change locks the whole target. Any edit apart from its labels stops a planned step.
 /// </summary>
 internal abstract class WorkerTargetKind<T> : ITargetKind
     where T : class, IInventoryTarget

@@ -36,12 +36,16 @@ public sealed class FolderArchive : IDisposable
     /// <param name="tempDirectory">The directory for the temporary file.</param>
     /// <exception cref="IOException">The directory cannot be packed. The message is suitable for users.</exception>
     public static FolderArchive Create(
-        string folder, string tempDirectory, long maxBytes, int maxPartBytes, string? additions = null, IReadOnlySet<string>? omitted = null)
+        string folder, string tempDirectory, long maxBytes, int maxPartBytes, string? additions = null, IReadOnlySet<string>? omitted = null) =>
+        FromWriter(file => DirectoryPacker.WriteTarArchive(folder, file, maxBytes, additions, omitted), tempDirectory, maxPartBytes);
+
+    /// <summary>Takes the tar archive that the caller writes.</summary>
+    public static FolderArchive FromWriter(Action<Stream> write, string tempDirectory, int maxPartBytes)
     {
         var file = PrivateFile.CreateTemporary(tempDirectory, bufferSize: 1 << 16);
         try
         {
-            DirectoryPacker.WriteTarArchive(folder, file, maxBytes, additions, omitted);
+            write(file);
             return new(file, maxPartBytes);
         }
         catch

@@ -25,11 +25,12 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
 
     private const string SelectHoldersSql = "SELECT target, session_id FROM target_locks WHERE tenant_id = $1 AND target = ANY ($2) ORDER BY target";
 
-    // A Kubernetes cluster's target conflicts with the targets of its namespaces (see TargetLockNames).
+    // The lock of a cluster or cloud conflicts with the locks of its scopes (see TargetLockNames).
     private const string SelectOverlappingHoldersSql = """
-        SELECT target, session_id FROM target_locks l WHERE tenant_id = $1 AND (target = ANY ($2) OR (starts_with(target, 'kube:') AND EXISTS (
-            SELECT FROM unnest($2::text[]) AS w (name)
-            WHERE starts_with(w.name, 'kube:') AND (starts_with(l.target, w.name || '/') OR starts_with(w.name, l.target || '/')))))
+        SELECT target, session_id FROM target_locks l WHERE tenant_id = $1 AND (target = ANY ($2) OR EXISTS (
+            SELECT FROM unnest($2::text[]) AS w (name), (VALUES ('kube:', '/'), ('cloud:', ' (')) AS kind (prefix, separator)
+            WHERE starts_with(l.target, prefix) AND starts_with(w.name, prefix)
+                AND (starts_with(l.target, w.name || separator) OR starts_with(w.name, l.target || separator))))
         ORDER BY target
         """;
 
@@ -56,16 +57,16 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
     public async Task<ImmutableArray<TargetLockView>> AcquireLocksAsync(
         TenantId tenant, SessionId session, ImmutableArray<string> targets, DateTimeOffset now)
     {
-        if (await FindKubeConflictsAsync(tenant, session, targets) is { IsEmpty: false } overlapping)
+        if (await FindScopeConflictsAsync(tenant, session, targets) is { IsEmpty: false } overlapping)
             return overlapping;
         var conflicts = await database.QueryAsSystemAsync(
             DatabaseExecutor.CreateCommand(AcquireLocksSql, tenant.Value, session.Value, targets.ToArray(), now.UtcDateTime),
             DatabaseExecutor.CreateArrayReader(ReadLock)
         );
 
-        // The primary key does not detect a race between a cluster's lock and a namespace's lock. At least one of two writers sees it here.
+        // The primary key does not detect a race between the locks of a target and of its scope. At least one of two writers sees it here.
         if (conflicts.IsEmpty)
-            conflicts = await FindKubeConflictsAsync(tenant, session, targets);
+            conflicts = await FindScopeConflictsAsync(tenant, session, targets);
 
         // Locking is all or nothing. After losing a race partway, release the new locks and keep only those that the session already held.
         if (!conflicts.IsEmpty)
@@ -105,7 +106,7 @@ internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
                 r => new TargetAction(r.GetString(0), new(r.GetInt64(1)), r.GetInt32(2), r.GetInt32(3), new(r.GetDateTime(4)))),
             cancellationToken);
 
-    private async Task<ImmutableArray<TargetLockView>> FindKubeConflictsAsync(TenantId tenant, SessionId session, ImmutableArray<string> targets) =>
+    private async Task<ImmutableArray<TargetLockView>> FindScopeConflictsAsync(TenantId tenant, SessionId session, ImmutableArray<string> targets) =>
         targets.Any(TargetLockNames.HasScopes) ? (await GetLockHoldersAsync(tenant, targets)).RemoveAll(h => h.HeldBySession == session) : [];
 
     private static TargetLockView ReadLock(NpgsqlDataReader row) => new(row.GetString(0), new(row.GetInt64(1)));

@@ -76,7 +76,7 @@ internal sealed class FolderOptions
             + $"To send one, add --include {example}. To leave it out, add --exclude {example}. The command then finds it missing.");
     }
 
-    private static string[] Shorten(IReadOnlyCollection<string> paths, int maxCount) =>
+    internal static string[] Shorten(IReadOnlyCollection<string> paths, int maxCount) =>
         paths.Count <= maxCount ? [.. paths] : [.. paths.Take(maxCount - 1), $"and {paths.Count - maxCount + 1} more"];
 
     private async Task<CommandOfHandRequestFolder> UploadAsync(ApiCommandContext call, string command, string root)

@@ -27,10 +27,24 @@ internal sealed class FolderSelection(string root, string command, GitCheckoutSt
     /// <summary>The ignored paths that are sent. They differ from the commit.</summary>
     internal List<string> IncludedIgnored { get; } = [];
 
+    /// <summary>The files and directories that are sent.</summary>
+    internal List<FileSystemInfo> Sent { get; } = [];
+
+    /// <summary>Tells whether the command ignores the file at a path, which is then neither sent nor reported. Null if it ignores none.</summary>
+    internal Func<string, bool>? Skips { get; init; }
+
     internal IEnumerable<string> UnmatchedExcludes => excludes.Except(_matchedExcludes);
 
     /// <exception cref="IOException">The directory has too many files.</exception>
     internal void Scan() => Scan(new DirectoryInfo(root));
+
+    /// <summary>Checks a single file, which the command spells as the given path. Returns null if it can be sent.</summary>
+    internal string? FindReasonToAskAboutNamedFile(FileInfo file, string path)
+    {
+        if (includes.Any(pattern => Matches(pattern, path) || Matches(pattern, Path.GetRelativePath(".", path))))
+            return null;
+        return FindReasonToAsk(file, path) ?? FindReasonToAsk(file, file.FullName);
+    }
 
     /// <summary>A pattern without a slash matches that name in every directory.</summary>
     private static bool Matches(string pattern, string path)
@@ -52,11 +66,25 @@ internal sealed class FolderSelection(string root, string command, GitCheckoutSt
     {
         foreach (var entry in directory.EnumerateFileSystemInfos().OrderBy(entry => entry.Name, StringComparer.Ordinal))
         {
+            if (IsSkipped(entry))
+                continue;
             if (++_count > DirectoryPacker.MaxEntries)
                 throw new IOException($"it has more than {DirectoryPacker.MaxEntries} files. Specify a smaller directory.");
-            if (IsSent(entry, DirectoryPacker.GetEntryName(root, entry.FullName)) && entry is DirectoryInfo { LinkTarget: null } child)
+            if (!IsSent(entry, DirectoryPacker.GetEntryName(root, entry.FullName)))
+                continue;
+            Sent.Add(entry);
+            if (entry is DirectoryInfo { LinkTarget: null } child)
                 Scan(child);
         }
+    }
+
+    private bool IsSkipped(FileSystemInfo entry)
+    {
+        if (Skips is null)
+            return false;
+        return entry is DirectoryInfo directory
+            ? directory.EnumerateFiles("*", SearchOption.AllDirectories).All(IsSkipped)
+            : Skips(DirectoryPacker.GetEntryName(root, entry.FullName));
     }
 
     /// <summary>Including a directory does not include the credential files in it.</summary>

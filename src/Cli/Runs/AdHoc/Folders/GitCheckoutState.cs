@@ -6,7 +6,7 @@ namespace Cavra.Actors.Cli.Runs.AdHoc.Folders;
 /// <param name="Commit">Null if no commit describes the directory.</param>
 internal sealed record GitCheckoutState(string? Commit, IReadOnlyList<string> Uncommitted, IReadOnlySet<string> Ignored)
 {
-    private static readonly GitCheckoutState None = new(null, [], ImmutableHashSet<string>.Empty);
+    internal static readonly GitCheckoutState None = new(null, [], ImmutableHashSet<string>.Empty);
 
     internal static async Task<GitCheckoutState> ReadAsync(string directory, CancellationToken cancellationToken)
     {

@@ -25,7 +25,11 @@ internal static class NamespaceLockRules
         return session.WithStep(step!.Number, progress => progress with { LockedNamespaces = namespaces });
     }
 
-    public static ImmutableArray<string> GetLocks(Session session, PlannedStep step) => Narrow(session, step, step.Locks);
+    public static ImmutableArray<string> GetLocks(Session session, PlannedStep step)
+    {
+        var locks = Narrow(session, step, step.Locks);
+        return step.LockedTargets.IsDefaultOrEmpty ? locks : [.. locks.Select(name => TargetLockNames.ForRun(name, session.Id))];
+    }
 
     /// <summary>Returns the targets that approvals and views show.</summary>
     public static ImmutableArray<string> GetTargets(Session session, PlannedStep step) => Narrow(session, step, step.Targets);

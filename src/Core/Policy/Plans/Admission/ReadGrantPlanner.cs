@@ -35,7 +35,7 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         var settings = request.Policy.GetApprovalSettings(request.Profile);
         if (settings is not { ShouldOfferReadGrants: true, ShouldAutoApproveReads: true } || plan.RunbookId != AdHocCommand.RunbookId)
             return plan;
-        var isAgent = requester is { Source: SessionSource.Agent, Owner: not null };
+        var isAgent = requester.Source == SessionSource.Agent;
         var inTicket = settings.ShouldOfferTicketGrants && ticket is not null ? new TicketReads(ticket, []) { IncludesAgents = isAgent } : null;
         if (requester.Source != SessionSource.Person && !(isAgent && inTicket is not null))
             return plan;

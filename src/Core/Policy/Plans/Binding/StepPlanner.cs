@@ -99,6 +99,9 @@ internal sealed class StepPlanner
 
         ImmutableArray<string> targets = [.. planned.Targets.Union(locks, StringComparer.Ordinal)];
 
+        if (!planned.IsProvenReadOnly && !locks.Exists(planned.Targets.Contains) && TargetKinds.Find<ILockPlanner>(step) is { } scopes)
+            return planned with { Targets = targets, LockedTargets = [.. planned.Targets, .. scopes.ListScopes(planned, _request)] };
+
         // A run can narrow a lock to the scopes that a dry run has touched, but not one that an author has declared.
         var isDeclared = planned.Undo is null && locks.Exists(name => TargetLockNames.HasScopes(name) && planned.Targets.Contains(name));
         return planned with

@@ -13,15 +13,16 @@ internal static class AgentDownloadRule
     /// <summary>Refuses a path that names a credential file, and plans the checks for any other.</summary>
     public static void Apply(CompileRequest request, List<(PlannedStep Planned, RunbookStep Step)> steps, List<Refusal> problems)
     {
-        var index = steps.FindIndex(entry => entry.Planned.Copy is { Upload: null, IsOutput: false, Export: null });
+        var index = steps.FindIndex(entry => entry.Planned.Copy is { Upload: null, IsOutput: false, Export: null } or { IsFolder: true });
         if (!request.IsForAiAgent || index < 0)
             return;
 
         var step = steps[index].Planned;
         var copy = step.Copy!;
-        if (new CredentialFileDetector(request.Policy.CredentialFiles).IsCredentialFile(copy.Path))
+        var paths = copy.IsFolder ? ListObjects(request, step) : [copy.Path];
+        if (paths.FirstOrDefault(new CredentialFileDetector(request.Policy.CredentialFiles).IsCredentialFile) is { } refused)
         {
-            problems.Add(Refusal.Create(ApiError.PersonRequired, CredentialGuardScript.FormatRefusal(copy.Path)));
+            problems.Add(Refusal.Create(ApiError.PersonRequired, CredentialGuardScript.FormatRefusal(refused)));
             return;
         }
 
@@ -30,10 +31,16 @@ internal static class AgentDownloadRule
         var guarded = step with
         {
             Copy = copy with { RefusedPaths = CredentialGuardScript.ToExpression(patterns) },
-            Inspection = canReadUnasked ? CreateInspection(step, patterns) : null,
+            Inspection = canReadUnasked && !copy.IsFolder ? CreateInspection(step, patterns) : null,
         };
         steps[index] = (guarded, steps[index].Step);
     }
+
+    /// <summary>A command can save an object under another name, so the worker's check of its files is not enough.</summary>
+    private static IEnumerable<string> ListObjects(CompileRequest request, PlannedStep step) => request.AnalyzeCommandAndRollback(step)
+        .SelectMany(facts => facts.Commands).SelectMany(command => command.Arguments)
+        .Where(word => !word.Text.Contains("file://", StringComparison.Ordinal) && !word.Text.Contains("fileb://", StringComparison.Ordinal))
+        .Select(word => "/" + word.Text.Split('=')[^1].Split("://")[^1]);
 
     private static UnnumberedPreview CreateInspection(PlannedStep step, ImmutableArray<string> patterns)
     {

@@ -2,8 +2,10 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Kubernetes.Typed;
 using Cavra.Actors.Cli.Login;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Cli.Wrap.Clouds;
+using Cavra.Actors.Cli.Wrap.Processes;
 
-namespace Cavra.Actors.Cli.Wrap;
+namespace Cavra.Actors.Cli.Wrap.Keys;
 
 /// <summary>Warns about the logins that an agent could use instead of the drop-ins. It reads no key.</summary>
 internal static class ReachableKeyWarner
@@ -12,10 +14,21 @@ internal static class ReachableKeyWarner
 
     private static readonly TimeSpan SshAgentTimeout = TimeSpan.FromSeconds(3);
 
-    internal static async Task WarnAsync(ApiCommandContext call, bool isAgent)
+    /// <param name="wrapped">The programs that have a drop-in.</param>
+    internal static async Task WarnAsync(ApiCommandContext call, KeyVariables keys, string[] wrapped)
     {
-        if (!isAgent)
-            return;
+        if (keys.Replacements.Count > 0)
+        {
+            call.Printer.PrintStatus(
+                $"cavra: removed the keys and passwords in {string.Join(", ", keys.Replacements.Keys)}. To pass one on, add --keep-env NAME.");
+        }
+
+        if (keys.Kept.Count > 0)
+            Warn(call, $"the agent can use {string.Join(", ", keys.Kept)} without Cavra");
+        if (KeyFileFinder.List(call.Context) is [_, ..] files)
+            Warn(call, $"the agent can read {string.Join(", ", files)}, and use any key there without Cavra");
+        if (CloudPrograms.WellKnown.Except(wrapped).Where(name => RealPrograms.Find(call.Context, name) is not null).ToList() is [_, ..] others)
+            Warn(call, $"none of your clouds lists {string.Join(", ", others)}, so such calls do not go through Cavra");
         if (HasSavedLogin(call.Context))
             Warn(call, "the agent can read your saved Cavra login, and act as you with it");
         if (await HasLoadedKeyAsync(call))
