@@ -25,15 +25,9 @@ public static class PlaybookWarningFinder
     public static Task<List<string>> FindAsync(IInputFileStore files, TenantId tenant, SessionPlan plan, CancellationToken token)
     {
         var steps = plan.Steps
-            .Where(s => RunsPlaybookInWaves(s) && StepFolder.FindArchive(s) is not null)
+            .Where(s => RunOnceScanner.RunsInWaves(s) && StepFolder.FindArchive(s) is not null)
             .Select(s => (s.Name, s.Command, StepFolder.FindArchive(s)!.Sha256, StepFolder.FindArchive(s)!.Size));
         return ScanAsync(files, tenant, steps, token);
-    }
-
-    private static bool RunsPlaybookInWaves(PlannedStep step)
-    {
-        if (step is not { Connector: "ansible", Hosts.IsDefault: false, Rollout: { } rollout }) return false;
-        return step.Hosts.Length > 1 && (rollout.AtOnce < step.Hosts.Length || rollout.Canary > 0);
     }
 
     private static async Task<List<string>> ScanAsync(

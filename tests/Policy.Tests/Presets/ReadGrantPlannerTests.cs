@@ -112,6 +112,27 @@ public sealed class ReadGrantPlannerTests
     public void RecursiveOrWildcardRead_IsLeftToTheHostsInspection(string command) =>
         Plan(command).Steps[0].Inspection.ShouldNotBeNull().Searches.ShouldContain(search => search.Path.StartsWith("/etc", StringComparison.Ordinal));
 
+    [Fact]
+    public void GrantedCommand_WithAChangedFolder_NeedsAnotherGrant()
+    {
+        var request = TeamPlanFixture.CreateRequest(["{name: S, command: [df]}"]) with
+        {
+            Runbook = AdHocRunbookBuilder.BuildRunbook(new AdHocCommand("./report.sh") { Hosts = ["web-1"] }, out _)!,
+            Policy = TeamPlanFixture.LoadPolicy(""),
+        };
+        var plan = PlanCompiler.Compile(request).Plan!;
+
+        GetDigest('a').ShouldBe(GetDigest('a'));
+        GetDigest('a').ShouldNotBe(GetDigest('b'));
+
+        string GetDigest(char content)
+        {
+            var step = plan.Steps[0] with { Files = [new(InputFile.StepFolderInputName, "ops.tar", 1, new(content, 64))] };
+            var scope = new ReadGrantPlanner(request).Apply(plan with { Steps = [step] }, Ada, "INC-7").GrantScope;
+            return scope.ShouldNotBeNull().Ticket!.CommandDigest.ShouldNotBeNull();
+        }
+    }
+
     private static SessionPlan Plan(
         string text, string? become = null, string policy = Offer, EnvironmentProfile profile = EnvironmentProfile.ProdStandard, Actor? actor = null)
     {

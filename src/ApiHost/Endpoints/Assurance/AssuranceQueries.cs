@@ -17,7 +17,7 @@ internal abstract record AssurancePageQuery : IApiRequest
         .Where(column => column.Value is not null)
         .ToImmutableSortedDictionary(column => column.Name, column => column.Value!, StringComparer.Ordinal);
 
-    protected static string? FormatBoolean(bool? flag) => flag?.ToString().ToLowerInvariant();
+    protected static string? FormatBoolean(bool? flag) => flag is null ? null : JsonSerializer.Serialize(flag);
 }
 
 internal abstract record AssuranceRecordQuery : AssurancePageQuery

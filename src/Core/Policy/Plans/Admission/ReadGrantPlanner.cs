@@ -76,8 +76,9 @@ public sealed class ReadGrantPlanner(CompileRequest request)
 
         using var digest = new DigestWriter("cavra.granted-command.v1");
         digest.WriteStrings(step.Command.Argv).WriteString(step.Become).WriteString(step.WorkingDirectory).WriteString($"{step.Command.Shell}");
-        if (PipedInput.Find(step.Files) is { } input)
-            digest.WriteString(input.Sha256);
+        // A folder or piped input can hold the script that the command runs.
+        if (!step.Files.IsDefaultOrEmpty)
+            digest.WriteStrings([.. step.Files.Select(file => $"{file.Input}={file.Sha256}")]);
         ImmutableArray<GrantTarget> targets = [.. step.Hosts.Select(host => CreateTarget(request, host, step.Become ?? host.User))];
         ticket = ticket with { Targets = targets, Command = step.Name, CommandDigest = digest.ComputeDigest() };
         return WithScope(plan, CreateScope(plan, requester, targets) with { Ticket = ticket });

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
@@ -15,6 +16,13 @@ public static partial class RunOnceScanner
     public static bool MayRunInWaves(RunbookStep step) =>
         step is { Connector: "ansible", Hosts.IsDefaultOrEmpty: false, Rollout: not { AtOnce: { IsPercent: true, Value: 100 }, Canary: 0 } }
         && (step.Hosts is not [not "all" and var host] || host.AsSpan().ContainsAny(",=*{"));
+
+    /// <summary>Returns whether the step is a playbook that has several hosts and does not start them all at once.</summary>
+    public static bool RunsInWaves(PlannedStep step)
+    {
+        if (step is not { Connector: "ansible", Hosts.IsDefault: false, Rollout: { } rollout }) return false;
+        return step.Hosts.Length > 1 && (rollout.AtOnce < step.Hosts.Length || rollout.Canary > 0);
+    }
 
     /// <summary>Returns a warning for a step that runs in waves, or null.</summary>
     /// <param name="files">The text of the folder's YAML files by relative path.</param>
