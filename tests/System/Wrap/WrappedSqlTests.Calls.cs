@@ -7,6 +7,7 @@ public sealed partial class WrappedSqlTests
         CREATE TABLE people (id int PRIMARY KEY, name text, visits numeric(6, 1) DEFAULT 0, active bool, key bytea);
         INSERT INTO people VALUES (1, 'ann', 1, true, '\x00ff'), (2, 'bob', 20.5, false, NULL), (3, NULL, NULL, NULL, ''),
             (4, E'zoë 漢字, "Z"\n\tsecond\r\x01 line', 300, true, NULL);
+        CREATE TABLE visits (person int, note text);
         CREATE FUNCTION visit(person int) RETURNS numeric LANGUAGE sql AS 'UPDATE people SET visits = visits + 1 WHERE id = person RETURNING visits'
         """;
 
@@ -49,6 +50,14 @@ public sealed partial class WrappedSqlTests
         SELECT sum(visits) FROM people
         END
         printf 'UPDATE people SET visits = visits + 1;\n\nINSERT INTO people\n  VALUES (1);\n' >failing.sql
+        printf '7,"two\nlines"\n' >rows.csv
+        cat >import.sql <<'END'
+        COPY visits FROM stdin CSV;
+        1,a; :name 'b
+        2,
+        \.
+        SELECT count(*), count(note) FROM visits;
+        END
         cat >schema.sql <<'END'
         CREATE TABLE :name AS SELECT * FROM people; CREATE UNIQUE INDEX ON :name (id); ALTER TABLE :name ADD note text;
         DO $$ BEGIN RAISE NOTICE 'half; way'; END $$;
@@ -96,6 +105,7 @@ public sealed partial class WrappedSqlTests
         "psql -f formats.sql",
         """psql -v name="O'Hara" --set=step=# <change.sql""",
         "psql -q -f failing.sql",
+        "psql -f import.sql",
         "psql -tAc 'SELECT count(*) FROM people' -c 'SELECT * FROM missing'",
     ];
 
@@ -113,6 +123,9 @@ public sealed partial class WrappedSqlTests
         "psql -c 'DELETE FROM people WHERE id = # + 3; UPDATE people SET active = NOT active'",
         """psql -c "\copy (SELECT * FROM people ORDER BY id) TO 'saved' CSV HEADER" """,
         """psql -c "\copy (SELECT * FROM people ORDER BY id) TO saved (FORMAT binary)" """,
+        """psql -c "\copy visits FROM 'rows.csv' CSV" -c 'SELECT count(*) FROM visits'""",
+        """psql -c '\copy visits (person, note) FROM stdin CSV' <rows.csv""",
+        "psql -c 'CREATE TEMP TABLE new (LIKE visits)' -c 'COPY new FROM STDIN CSV' -c 'TABLE new' <rows.csv",
         "psql -c 'COPY (SELECT * FROM people ORDER BY id) TO STDOUT'",
         "env psql -c 'VACUUM people' -c 'UPDATE people SET visits = visits + #'",
         "env psql <<<'BEGIN; UPDATE people SET visits = visits + #; COMMIT; BEGIN; SELECT 1; ROLLBACK'",

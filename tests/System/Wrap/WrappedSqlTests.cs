@@ -92,7 +92,8 @@ public sealed partial class WrappedSqlTests(DatabaseInstallationFixture fixture)
 
         await CompareAsync(
             db, NightlyRun.IsActive ? [.. PsqlCalls, .. NightlyPsqlCalls] : PsqlCalls, PsqlFiles + "export PGDATABASE=$DB\n",
-            real, $"export PGHOST=127.0.0.1 PGPORT={db.Port}", """psql -c 'TABLE people ORDER BY id' -c '\dt' -At | cut -d '|' -f 1-3""");
+            real, $"export PGHOST=127.0.0.1 PGPORT={db.Port}",
+            """psql -Atc 'TABLE people ORDER BY id; TABLE visits ORDER BY 1, 2' -c '\dt' | cut -d '|' -f 1-3""");
     }
 
     [Fact]

@@ -33,6 +33,8 @@ internal sealed class ClientScript(CallContext context, SqlEngine engine)
     /// <summary>Whether the connection would make every transaction read-only.</summary>
     internal bool IsReadOnly { get; set; }
 
+    internal bool HasReadStandardInput { get; private set; }
+
     internal IEnumerable<ScriptEntry> SentEntries => Entries.Where(entry => entry.Sql is not null);
 
     internal static CliFailureException Refuse(string subject, string advice = "") =>
@@ -45,6 +47,7 @@ internal sealed class ClientScript(CallContext context, SqlEngine engine)
             return null;
         var token = context.Api.CancellationToken;
         var text = await UserTextFileReader.ReadTextAsync(context.Console, path, AdHocCommand.MaxSqlLength, "1 MiB", token).WaitAsync(token);
+        HasReadStandardInput |= path == "-";
         _length += text.Length;
         if (++_fileCount > MaxFiles || _length > AdHocCommand.MaxSqlLength)
             throw Refuse($"a script of more than {MaxFiles} files or 1 MiB", "Split it into several calls.");

@@ -11,6 +11,9 @@ internal sealed record ScriptEntry(string? Sql, Action<StatementResult> Print)
 
     /// <summary>Set if the statement is a <c>COPY ... TO STDOUT</c>.</summary>
     internal ExportDestination? Export { get; init; }
+
+    /// <summary>Opens the rows of a <c>COPY ... FROM STDIN</c>.</summary>
+    internal Func<Task<FileStream>>? OpenImportAsync { get; init; }
 }
 
 /// <summary>The database's answer to one statement.</summary>

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Client;
@@ -23,7 +25,7 @@ internal sealed class SqlCall(CallContext context, InventoryDatabase database, C
     }
 
     /// <param name="unreachableExitCode">The client's exit code if it cannot connect.</param>
-    internal WrappedCall Create(int unreachableExitCode)
+    internal async Task<WrappedCall> CreateAsync(int unreachableExitCode)
     {
         // Scripts wait for a database with a call such as `psql -c '\q'`.
         if (!script.SentEntries.Any())
@@ -31,8 +33,10 @@ internal sealed class SqlCall(CallContext context, InventoryDatabase database, C
         var statements = script.SentEntries.Select(entry => entry.Sql!).ToList();
         var text = SqlScript.JoinStatements(statements, _engine);
         var isExport = CheckExport();
-        var steps = isExport || statements.Count == 1 ? [text] : _engine.Prompt.SplitIntoSteps(text);
-        var isQuery = !isExport && SqlInputReader.IsQuery(text, _engine);
+        var openImport = FindImport();
+        var hasFile = isExport || openImport is not null;
+        var steps = hasFile || statements.Count == 1 ? [text] : _engine.Prompt.SplitIntoSteps(text);
+        var isQuery = !hasFile && SqlInputReader.IsQuery(text, _engine);
         var request = new CommandOfHandRequest
         {
             Database = database.Name,
@@ -46,12 +50,41 @@ internal sealed class SqlCall(CallContext context, InventoryDatabase database, C
 
         var fingerprint = WrappedCall.ComputeFingerprint(context.Settings.Id, ["sql", database.Name, text]);
         var effect = isQuery ? CallEffect.Unknown : CallEffect.Change;
-        return new(context.SelectTicket(database.Environment), fingerprint, () => Task.FromResult(request))
+        var call = new WrappedCall(context.SelectTicket(database.Environment), fingerprint, () => Task.FromResult(request))
         {
             Effect = isExport ? CallEffect.Download : effect,
             CompleteChange = isQuery ? change => AllowFunctionsToWrite(change, statements) : null,
             Result = new SqlCallResult(context, script, CountRepeatedSettings(steps, statements.Count), unreachableExitCode),
         };
+        return openImport is null ? call : await AddImportAsync(call, request, await openImport());
+    }
+
+    private Func<Task<FileStream>>? FindImport()
+    {
+        var imports = script.SentEntries.Where(entry => entry.OpenImportAsync is not null).ToList();
+        if (imports.Count > 1)
+            throw ClientScript.Refuse("a second import", @"Send each \copy in a separate call.");
+        return imports.FirstOrDefault()?.OpenImportAsync;
+    }
+
+    private async Task<WrappedCall> AddImportAsync(WrappedCall call, CommandOfHandRequest request, FileStream rows)
+    {
+        rows.Position = 0;
+        var hash = await SHA256.HashDataAsync(rows, context.Api.CancellationToken);
+        PreparedUpload? upload = null;
+        return call with
+        {
+            Fingerprint = WrappedCall.ComputeFingerprint(context.Settings.Id, [call.Fingerprint], hash),
+            PrepareAsync = UploadAsync,
+            FinishAsync = _ => upload?.ReleaseAsync(context.Api) ?? Task.CompletedTask,
+        };
+
+        async Task<CommandOfHandRequest> UploadAsync()
+        {
+            await using (rows)
+                upload = await SqlImportCommand.UploadAsync(context.Api, rows, request, new(call.Ticket, null));
+            return request;
+        }
     }
 
     private CommandOfHandRequestThenItem CreateFollowUp(string sql) => new() { Database = database.Name, Command = sql };

@@ -51,7 +51,7 @@ internal static partial class MySqlDropIn
         await new MySqlScriptReader(script, formatter, arguments.Find("init-command") ?? "").ReadAsync();
         await new MySqlScriptReader(script, formatter, text!) { Delimiter = arguments.Find("delimiter") is [_, ..] given ? given : ";" }.ReadAsync();
         script.Complete(commits: false);
-        return new SqlCall(context, database, script).Create(unreachableExitCode: ExitCodes.Failed);
+        return await new SqlCall(context, database, script).CreateAsync(unreachableExitCode: ExitCodes.Failed);
     }
 
     [GeneratedRegex(@"\A\s*use\s+`?(?<name>[^\s`;]+)", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, Timeout.Infinite)]

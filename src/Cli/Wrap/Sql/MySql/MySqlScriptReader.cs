@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Runbooks.Databases;
 
@@ -44,6 +45,9 @@ internal sealed partial class MySqlScriptReader(ClientScript script, MySqlTableF
         """\G((?<blank>\s+|(\#|--(?=\s|\z))[^\n]*|/\*(?![!+]|M!).*?(\*/|\z))|'(?>\\.|[^'\\]+)*'?|"(?>\\.|[^"\\]+)*"?|`[^`]*`?|\\N|\w+|.)""",
         RegexOptions.ExplicitCapture | RegexOptions.Singleline, Timeout.Infinite)]
     private static partial Regex TokenRegex();
+
+    [GeneratedRegex(@"\Aload\s+(data|xml)\s+(\w+\s+)?local\b", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, Timeout.Infinite)]
+    private static partial Regex LocalLoadRegex();
 
     private void Advance(int length)
     {
@@ -92,6 +96,9 @@ internal sealed partial class MySqlScriptReader(ClientScript script, MySqlTableF
     private void EndStatement(int delimiterLength, MySqlTableFormatter format)
     {
         var place = FormattableString.Invariant($"at line {_firstLine}") + (file is null ? "" : $" in file: '{file}'");
+
+        if (LocalLoadRegex().IsMatch(_statement.ToString()))
+            throw ClientScript.Refuse("LOAD DATA LOCAL", $@"Use: {CliExecutable.Name} sql DATABASE ""\copy TABLE FROM 'FILE' CSV""");
 
         // Under another delimiter, the text is either one stored program or several statements.
         foreach (var statement in SqlScript.SplitText(SqlScript.JoinStatements([_statement.ToString()], script.Engine), script.Engine))

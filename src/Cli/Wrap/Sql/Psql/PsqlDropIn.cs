@@ -45,7 +45,7 @@ internal static partial class PsqlDropIn
         foreach (var action in actions)
             await ReadActionAsync(session, action);
         session.Script.Complete(commits: arguments.Has("single-transaction"));
-        return new SqlCall(context, database, session.Script).Create(ConnectionExitCode);
+        return await new SqlCall(context, database, session.Script).CreateAsync(ConnectionExitCode);
     }
 
     [GeneratedRegex(@"\G\s*(-c\s*|--)(?<name>[\w.-]+)=(?<value>(\\.|[^\s\\])*)\s*", RegexOptions.ExplicitCapture, Timeout.Infinite)]

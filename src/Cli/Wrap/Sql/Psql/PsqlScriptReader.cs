@@ -17,6 +17,7 @@ internal sealed partial class PsqlScriptReader(PsqlSession session, string text,
     private PsqlPlace Place => new(name is null ? "" : FormattableString.Invariant($"psql:{name}:{_lineNumber}: "), ScriptErrorExitCode)
     {
         Directory = Path.GetDirectoryName(name) ?? "",
+        TakeRows = TakeRows,
     };
 
     /// <param name="path">A file, or <c>-</c> for standard input.</param>
@@ -62,6 +63,22 @@ internal sealed partial class PsqlScriptReader(PsqlSession session, string text,
     }
 
     private int FindLineEnd(int start) => text.IndexOf('\n', start) is >= 0 and var end ? end : text.Length;
+
+    /// <summary>The rows start on the next line, and end at <c>\.</c> or with the script.</summary>
+    private string TakeRows()
+    {
+        var start = Math.Min(_nextLineStart, text.Length);
+        if (!text.AsSpan(_position..start).IsWhiteSpace())
+            throw ClientScript.Refuse("text between COPY and its rows");
+        var end = start;
+        while (end < text.Length && text.AsSpan(end..FindLineEnd(end)).TrimEnd('\r') is not @"\.")
+            end = Math.Min(FindLineEnd(end) + 1, text.Length);
+
+        _position = FindLineEnd(end);
+        _lineNumber += text.AsSpan(start.._position).Count('\n') + 1;
+        _nextLineStart = _position + 1;
+        return text[start..end];
+    }
 
     private void ReadToken()
     {

@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Wrap.Calls;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Databases.Engines.Postgres;
 
@@ -14,6 +15,9 @@ internal sealed record PsqlPlace(string Prefix, int ExitCode)
 
     /// <summary>The directory of the script, for <c>\ir</c>.</summary>
     internal string Directory { get; init; } = "";
+
+    /// <summary>Takes the rows that follow a <c>COPY ... FROM STDIN</c> in the script. Null for <c>-c</c>.</summary>
+    internal Func<string>? TakeRows { get; init; }
 }
 
 /// <summary>The state of psql while it reads its input. Nothing is sent or printed until all of that has been read.</summary>
@@ -58,6 +62,8 @@ internal sealed class PsqlSession(CallContext context)
         {
             if (SqlExport.Parse(statement) is not null)
                 AddExport(statement, file: null, place);
+            else if (SqlImportCommand.Parse(statement) is { } import)
+                AddImport(import, place);
             else
                 Script.Add(CreateEntry(statement, place));
         }
@@ -68,13 +74,13 @@ internal sealed class PsqlSession(CallContext context)
     {
         var statement = "COPY" + line[@"\copy".Length..].TrimEnd().TrimEnd(';');
         if (SqlExport.Parse(statement) is not null)
-        {
             AddExport(statement, file: null, place);
-            return;
-        }
-
-        var export = SqlExportCommand.Parse(line)!;
-        AddExport(export.Sql, new(ResolvePath(export.File), ""), place);
+        else if (SqlImportCommand.Parse(line) is { } import)
+            AddImport(import, place);
+        else if (SqlExportCommand.Parse(line) is { } export)
+            AddExport(export.Sql, new(ResolvePath(export.File), ""), place);
+        else
+            throw ClientScript.Refuse(@"this form of \copy", SqlExport.Usage);
     }
 
     /// <summary>Sends later results to a file, or to standard output again. The file is checked now, so that no approval is spent.</summary>
@@ -97,8 +103,7 @@ internal sealed class PsqlSession(CallContext context)
         Script.AddAction(() => Script.Output.RedirectResults(path));
     }
 
-    internal string ExpandHome(string path) =>
-        path.StartsWith("~/", StringComparison.Ordinal) && context.Console.GetVariable("HOME") is { } home ? home + path[1..] : path;
+    internal string ExpandHome(string path) => SqlExportCommand.ExpandHome(context.Console, path);
 
     private string ResolvePath(string path) => Path.Combine(context.Console.CurrentDirectory, ExpandHome(path));
 
@@ -107,6 +112,25 @@ internal sealed class PsqlSession(CallContext context)
         if (file is null && _isRedirected)
             throw ClientScript.Refuse("an export to redirected output", @"Use \copy ... TO 'FILE'.");
         Script.Add(CreateEntry(statement, place) with { Export = new(context, SqlExport.Parse(statement)!, file) });
+    }
+
+    private void AddImport(SqlImportCommand import, PsqlPlace place)
+    {
+        if (import.File is { } name && !Path.Exists(ResolvePath(name)))
+            throw new ProgramFailureException($"error: {name}: No such file or directory");
+        var rows = import.ReadsScriptInput ? place.TakeRows?.Invoke() : null;
+        Script.Add(CreateEntry(import.Sql, place) with { OpenImportAsync = OpenAsync });
+
+        async Task<FileStream> OpenAsync()
+        {
+            if (rows is null && import.File is null && Script.HasReadStandardInput)
+                throw ClientScript.Refuse("standard input for both the script and its rows", @"Use \copy ... FROM 'FILE'.");
+            if (rows is null)
+                return await import.OpenAsync(context.Api, context.Console);
+            var file = PrivateFile.CreateTemporary(Path.GetTempPath());
+            await file.WriteAsync(Encoding.UTF8.GetBytes(rows), context.Api.CancellationToken);
+            return file;
+        }
     }
 
     private ScriptEntry CreateEntry(string statement, PsqlPlace place)
