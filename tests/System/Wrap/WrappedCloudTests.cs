@@ -122,6 +122,27 @@ public sealed class WrappedCloudTests(CloudInstallationFixture fixture) : IDispo
     }
 
     [CloudFact]
+    public async Task Script_PipesBinaryData_ButCannotBringItsOwnKey()
+    {
+        Assert.SkipUnless(NightlyRun.IsActive, "runs with CAVRA_NIGHTLY=1");
+        await fixture.Minio.CreateBucketAsync(_program.Name);
+
+        var result = await _program.RunScriptAsync("""
+            head -c 5000000 /dev/urandom >data
+            aws s3 cp - s3://$N/piped --profile aws-prod <data
+            aws s3 cp s3://$N/piped - --profile aws-prod | cmp - data && echo piped
+            aws s3 cp s3://$N/piped copy --profile aws-prod --quiet && cmp copy data && echo copied
+            export AWS_ENDPOINT_URL_STS=${AWS_ENDPOINT_URL/127.0.0.1/localhost}
+            aws sts get-caller-identity --profile aws-prod 2>&1 | grep -c 'endpoint localhost'
+            mkdir .aws; printf '[default]\nendpoint_url = %s\n' $AWS_ENDPOINT_URL >.aws/config; unset AWS_ENDPOINT_URL
+            AWS_ACCESS_KEY_ID=invented aws s3 ls; echo $?
+            """);
+
+        result.Lines.ShouldBe(["piped", "copied", "1", "255"]);
+        result.Error.ShouldContain("--cloud");
+    }
+
+    [CloudFact]
     public async Task Agent_LosesItsKeys_AndKeepsTheDropIns_InLoginShells()
     {
         TestPrograms.Require("zsh");

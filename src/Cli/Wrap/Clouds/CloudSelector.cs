@@ -86,9 +86,12 @@ internal sealed class CloudSelector(CallContext context, string program, CloudAr
 
     private string? ApplyEndpoint()
     {
-        var isStorage = arguments.Words.Exists(word => word is "s3" or "s3api");
+        // A service's own variable takes precedence, as in AWS_ENDPOINT_URL_S3.
+        var services = arguments.Words.Where(word => word.All(c => char.IsAsciiLetterOrDigit(c) || c == '-'))
+            .Select(word => word == "s3api" ? "S3" : word.ToUpperInvariant().Replace('-', '_'));
+        var variables = services.Select(service => $"{EndpointVariable}_{service}").Append(EndpointVariable);
         var option = arguments.Find(EndpointOptions);
-        if ((option ?? (isStorage ? ReadVariable(EndpointVariable + "_S3") : null) ?? ReadVariable(EndpointVariable)) is not { } address)
+        if ((option ?? variables.Select(ReadVariable).FirstOrDefault(value => value is not null)) is not { } address)
             return null;
         if (!Uri.TryCreate(address, UriKind.Absolute, out var url))
             throw new CliFailureException("the endpoint is not a URL, so nothing was sent.");
