@@ -118,7 +118,7 @@ public sealed class ReadGrantPlannerTests
         var request = TeamPlanFixture.CreateRequest(["{name: S, command: [df]}"]) with
         {
             Runbook = AdHocRunbookBuilder.BuildRunbook(new AdHocCommand("./report.sh") { Hosts = ["web-1"] }, out _)!,
-            Policy = TeamPlanFixture.LoadPolicy(""),
+            Policy = TeamPlanFixture.LoadPolicy("settings: {read_grants: offer, read_grant_scope: ticket, unknown_changes: one_approval}\n"),
         };
         var plan = PlanCompiler.Compile(request).Plan!;
 
