@@ -58,7 +58,8 @@ public static class ByteOutputFinder
         var source = Array.FindIndex(arguments, word => word.Split("://")[0] is "s3" or "gs" && word.Contains("://", StringComparison.Ordinal));
         if (source < 0)
             return false;
-        return arguments[..source].Contains("cat") || (arguments[..source].Contains("cp") && arguments[source..].Contains("-"));
+        var verbs = arguments.AsSpan(0, source);
+        return verbs.Contains("cat") || (verbs.Contains("cp") && arguments.AsSpan(source).Contains("-"));
     }
 
     private static bool HasOption(string[] arguments, string letters, params string[] names) => Array.Exists(

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Cavra.Actors.SystemTests.Copying;
-using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Clouds;
 
 namespace Cavra.Actors.SystemTests.Clouds;

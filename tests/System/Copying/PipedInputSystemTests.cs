@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Cavra.Actors.SystemTests.Hosts;
-using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Copying;
 

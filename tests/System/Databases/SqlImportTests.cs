@@ -29,7 +29,7 @@ public sealed partial class SqlImportTests(DatabaseInstallationFixture fixture)
         foreach (var (text, encoding, options) in files)
         {
             // psql does not understand a byte order mark, so it gets the same text without one.
-            var reference = await WriteFileAsync(text, encoding == Windows ? Windows : new UTF8Encoding(false));
+            var reference = await WriteFileAsync(text, Windows.Equals(encoding) ? Windows : new UTF8Encoding(false));
             var expected = await db.AdministerAsync($"SET client_encoding = UTF8;\n\\copy people FROM '{reference}' {options}\n{ReadPeople}; TRUNCATE people");
 
             var (run, review) = await RequestAsync(db, $@"\copy people FROM '{await WriteFileAsync(text, encoding)}' {options}");

@@ -1,5 +1,4 @@
 using Cavra.Actors.SystemTests.Clouds;
-using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Clouds;
 using Cavra.Actors.Testing.Facts;
 

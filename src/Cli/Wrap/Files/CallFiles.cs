@@ -78,7 +78,7 @@ internal sealed class CallFiles(CallContext context, string command)
         return hash.GetHashAndReset();
     }
 
-    private static void RefuseIfUndecided(IReadOnlyList<(string Path, string Reason)> undecided)
+    private static void RefuseIfUndecided(List<(string Path, string Reason)> undecided)
     {
         if (undecided.Count == 0)
             return;
@@ -189,7 +189,7 @@ internal sealed class CallFiles(CallContext context, string command)
         }
 
         // A file without a placeholder is never overwritten.
-        var options = new EnumerationOptions { AttributesToSkip = 0, IgnoreInaccessible = true };
+        var options = new EnumerationOptions { AttributesToSkip = FileAttributes.None, IgnoreInaccessible = true };
         foreach (var entry in new DirectoryInfo(directory).EnumerateFileSystemInfos("*", options).Where(entry => entry.Name != ".git"))
         {
             AddPlaceholder(entry.FullName);

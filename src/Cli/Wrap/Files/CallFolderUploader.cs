@@ -65,7 +65,7 @@ internal sealed class CallFolderUploader(CallContext context, CallFiles files)
             {
                 var entry = CreateEntry(name, file);
                 using var content = entry.DataStream;
-                entry.ModificationTime = file.ChangedAt > DateTime.UnixEpoch ? file.ChangedAt : DateTime.UnixEpoch;
+                entry.ModificationTime = file.ChangedAt > DateTime.UnixEpoch ? new(file.ChangedAt) : DateTimeOffset.UnixEpoch;
                 entry.Mode = file.Kind == CallFileKind.Directory ? Readable | UnixFileMode.UserExecute : Readable;
                 writer.WriteEntry(entry);
             }

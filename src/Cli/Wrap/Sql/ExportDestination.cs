@@ -1,4 +1,3 @@
-using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Cli.Wrap.Sql.Psql;

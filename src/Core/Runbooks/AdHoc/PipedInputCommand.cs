@@ -1,3 +1,4 @@
+using System.Buffers;
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Sessions;
 
@@ -9,6 +10,8 @@ public static class PipedInputCommand
     private const string Redirection = " <" + PipedInput.Path;
     private const string GroupStart = "{\n";
     private const string GroupEnd = "\n}";
+
+    private static readonly SearchValues<char> ShellSyntax = SearchValues.Create(";&|\n#(){}<`\\");
 
     public static AdHocCommand AddInput(AdHocCommand command, PipedInput input)
     {
@@ -29,5 +32,5 @@ public static class PipedInputCommand
 
     /// <summary>A preview can calculate what such a command writes, which it cannot for a group.</summary>
     private static bool IsSimpleCommand(string text) => PlainCommandParser.Parse(text) is not null
-        || (!text.AsSpan().ContainsAny(";&|\n#(){}<`\\") && new TypedLine(text).Calls.Count == 1);
+        || (!text.AsSpan().ContainsAny(ShellSyntax) && new TypedLine(text).Calls.Count == 1);
 }

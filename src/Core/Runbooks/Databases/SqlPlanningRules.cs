@@ -6,10 +6,12 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Databases;
 
 /// <summary>The part of databases in the stages of planning.</summary>
-internal sealed class SqlPlanningRules : ITypedCommandRules, IStepDefaults, IChangePlanner
+internal sealed class SqlPlanningRules : ITypedCommandRules, IStepDefaults, IChangePlanner, IWrappedCommandRules
 {
     public AdHocCommand Arrange(AdHocCommand request, CommandScope scope) =>
         request.ShouldShowDiff ? RowChangeJoiner.Join(request, scope.Inventory.Get<InventoryDatabase>()) : request;
+
+    public PlannedStep MarkWrapped(PlannedStep step) => step with { Database = step.Database! with { IsWrapped = true } };
 
     public Runbook AddDefaults(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)
     {

@@ -146,10 +146,10 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
         steps.Length == 1 ? steps[0].Name : steps[0].Name[..steps[0].Name.LastIndexOf(" (", StringComparison.Ordinal)];
 
     /// <summary>Creates one preview step for a set of steps that differ only in their hosts.</summary>
+    /// <remarks>Fields that are not listed keep their defaults. StepPreviewTests fails until a new field is classified.</remarks>
     internal static RunbookStep CreatePreviewStep(ImmutableArray<RunbookStep> steps, string id)
     {
         var (step, preview) = (steps[0], steps[0].Preview!);
-        // Fields that are not listed keep their defaults. StepPreviewTests fails until a new field is classified.
         var previewStep = new RunbookStep
         {
             Name = PlannedPreview.StepNamePrefix + GetSharedName(steps),

@@ -88,7 +88,7 @@ internal sealed class ImportFile(StepExecution step, PlannedStep change, SqlImpo
     }
 
     /// <summary>Excel and PowerShell save UTF-16 with a byte order mark.</summary>
-    private Encoding DetectEncoding(byte[] start) => Encoding == StrictUtf8 && start is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]
+    private Encoding DetectEncoding(byte[] start) => Encoding.Equals(StrictUtf8) && start is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]
         ? new UnicodeEncoding(bigEndian: start[0] == 0xFE, byteOrderMark: false, throwOnInvalidBytes: true)
         : Encoding;
 }

@@ -104,7 +104,7 @@ internal sealed class CreatedFileSender(CommandInvocation invocation, string fol
         var file = new FileInfo(Path.Combine(folder, change.Name));
         return new(TarEntryType.RegularFile, change.Name)
         {
-            ModificationTime = file.LastWriteTimeUtc > DateTime.UnixEpoch ? file.LastWriteTimeUtc : DateTime.UnixEpoch,
+            ModificationTime = file.LastWriteTimeUtc > DateTime.UnixEpoch ? new(file.LastWriteTimeUtc) : DateTimeOffset.UnixEpoch,
             Mode = file.UnixFileMode,
             DataStream = file.OpenRead(),
         };

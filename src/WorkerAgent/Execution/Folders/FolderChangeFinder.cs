@@ -86,7 +86,7 @@ internal sealed class FolderChangeFinder(string folder, CancellationToken cancel
     /// <summary>A download can have the size and the time of the file that it replaces.</summary>
     private bool HasChanged(FileInfo file, SentEntry sent)
     {
-        if (file.Length != sent.Size || (file.LastWriteTimeUtc - sent.ChangedAt).Duration() >= TimeResolution)
+        if (file.Length != sent.Size || (file.LastWriteTimeUtc - sent.ChangedAt.UtcDateTime).Duration() >= TimeResolution)
             return true;
         return sent is { IsPlaceholder: true, Size: <= FileCopy.MaxBytes } && HasContent(file);
     }

@@ -1,5 +1,4 @@
 using Cavra.Actors.WorkerAgent.Execution;
-using Cavra.Actors.WorkerAgent.Execution.Commands;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Commands;
 

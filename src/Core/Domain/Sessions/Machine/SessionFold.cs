@@ -98,9 +98,7 @@ internal static partial class SessionFold
         StepRowsChanged e => session with { Run = session.Run! with { LastStreamSeq = e.StreamSeq } },
         StepKubernetesRequest e => ChangedObjectFold.Apply(session, e),
         StepCompleted e => ApplyStepCompleted(session, e),
-        StepFailed e => ApplyStepEnded(e.Reason is StepReason.ValueMissing or StepReason.Unreachable
-            ? MarkPlacementHeld(session, e.OccurredAt)
-            : session, e, StepState.Failed, e.Reason),
+        StepFailed e => ApplyStepFailed(session, e),
         StepRetrying e => ApplyStepRetrying(session, e),
         CleanupStarted e => CleanupRules.ApplyStarted(ClearTargetWait(session), e),
         RollbackStarted e => ApplyRollbackStarted(ClearTargetWait(session), e),
@@ -113,6 +111,13 @@ internal static partial class SessionFold
         SessionCreated => throw new InvalidOperationException($"Run {session.Id} has already been created."),
         _ => throw new InvalidOperationException($"Cannot apply the unsupported event type {sessionEvent.Type} to a run."),
     };
+
+    private static Session ApplyStepFailed(Session session, StepFailed e)
+    {
+        if (e.Reason is StepReason.ValueMissing or StepReason.Unreachable)
+            session = MarkPlacementHeld(session, e.OccurredAt);
+        return ApplyStepEnded(session, e, StepState.Failed, e.Reason);
+    }
 
     private static Session ApplySessionPaused(Session session, SessionPaused e) =>
         ClearTargetWait(EndWorkerSearch(e.IsRollback ? ApplyManualRollbackPause(session, e) : session with { Rollback = null })) with

@@ -22,7 +22,11 @@ internal static class SessionViewBuilder
     };
 
     /// <summary>Builds the session view without steps, approvals or output.</summary>
-    public static SessionView BuildViewWithoutSteps(Session session) => BuildFields(session) with { Recap = RunRecapBuilder.Build(session) };
+    public static SessionView BuildViewWithoutSteps(Session session) => BuildFields(session) with
+    {
+        QuestionId = QuestionTracker.FindOpenQuestion(session) is null ? null : session.PausedSeq,
+        Recap = RunRecapBuilder.Build(session),
+    };
 
     private static SessionView BuildFields(Session session)
     {
@@ -74,7 +78,6 @@ internal static class SessionViewBuilder
             PauseEventId = session.State == SessionState.Paused ? session.PausedSeq : null,
             LocksKeptFor = session.LocksKeptFor,
             HasUnknownOutcome = session.State == SessionState.Paused && session.Steps.Any(LockTakeoverRules.MayStillBeRunning),
-            QuestionId = QuestionTracker.FindOpenQuestion(session) is null ? null : session.PausedSeq,
         };
     }
 

@@ -1,5 +1,7 @@
 using Cavra.Actors.Hosts.Guards;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Planning;
+using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans.Failures;
@@ -17,8 +19,7 @@ internal static class WrappedCommandRule
             var changed = step.Guard is { } guard
                 ? step with { Guard = guard with { IgnoresExitCode = true } }
                 : step with { OnFailure = OnFailure.Fail, RequiresRollback = false };
-            if (step.Database is { } database)
-                changed = changed with { Database = database with { IsWrapped = true } };
+            changed = TargetKinds.Find<IWrappedCommandRules>(step)?.MarkWrapped(changed) ?? changed;
             steps[step.Number - 1] = (changed, steps[step.Number - 1].Step);
         }
     }

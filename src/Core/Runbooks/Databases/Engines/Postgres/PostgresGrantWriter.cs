@@ -33,6 +33,11 @@ internal sealed class PostgresGrantWriter : IGrantWriter
     private const string NoOwnerRoleNote =
         "-- New objects will belong to the write user. To have the application's role own them, first run: cavra db edit NAME --owner-role ROLE";
 
+    private const string DumpsScript = """
+        -- dumps: read the tables and sequences of every schema. If a table has row-level security, the user also needs BYPASSRLS.
+        GRANT pg_read_all_data TO :"reader";
+        """;
+
     private const string UsersScript = """
         -- users: create, alter and drop roles, set their passwords, and let them read this database.
         -- Before PostgreSQL 16, CREATEROLE also lets this user join any role except a superuser, even pg_execute_server_program.
@@ -133,10 +138,7 @@ internal sealed class PostgresGrantWriter : IGrantWriter
             \endif
             """,
         DatabaseOperation.Users => UsersScript,
-        DatabaseOperation.Dumps => """
-            -- dumps: read the tables and sequences of every schema. If a table has row-level security, the user also needs BYPASSRLS.
-            GRANT pg_read_all_data TO :"reader";
-            """,
+        DatabaseOperation.Dumps => DumpsScript,
         DatabaseOperation.Cascades => "-- cascades: PostgreSQL shows every foreign key, so this needs no further right.",
         _ => """
             -- replication: manage slots and pause replay. Where pg_hba.conf allows it, this user can then copy all of the server's data.
