@@ -5,6 +5,7 @@
 runbook_id: rb-database-backup
 title: Back up a database to a bucket
 owner: operations
+match: {ticket_prefix: "DUMP-"}
 environments: [dev, staging, prod]
 inputs:
   - {name: database, default: shop, pattern: "[a-z0-9][a-z0-9_-]*", description: "Name of the database in Cavra's inventory"}

@@ -2,8 +2,8 @@ using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Planning;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
-using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
@@ -42,7 +42,10 @@ internal sealed class DatabaseKind : ITargetKind
             Users = databases.Select(database => SqlExplainScript.SelectLogin(step.Command, database).User),
             Destinations = databases.Select(ToDestination),
             SshHosts = databases.Select(database => database.ToHost()),
-            Capabilities = step.Database is { IsDump: true, Jump: not null } ? [SshConnector.Capability] : [],
+            // A dump has another connector, but reaches its database in the same way.
+            Capabilities = step.Database is { IsDump: true }
+                ? StepConnectorRegistry.FindByName(PlannedDatabase.ConnectorName)!.GetRequiredCapabilities(step)
+                : [],
         };
     }
 

@@ -11,7 +11,8 @@ internal sealed class SqlPlanningRules : ITypedCommandRules, IStepDefaults, ICha
     public AdHocCommand Arrange(AdHocCommand request, CommandScope scope) =>
         request.ShouldShowDiff ? RowChangeJoiner.Join(request, scope.Inventory.Get<InventoryDatabase>()) : request;
 
-    public PlannedStep MarkWrapped(PlannedStep step) => step with { Database = step.Database! with { IsWrapped = true } };
+    public PlannedStep MarkWrapped(PlannedStep step) =>
+        step.Database is { } database ? step with { Database = database with { IsWrapped = true } } : step;
 
     public Runbook AddDefaults(PlanningRequest request, IReadOnlyDictionary<string, string> inputs)
     {
