@@ -6,8 +6,10 @@ namespace Cavra.Actors.SystemTests.Clouds;
 
 /// <summary>Pipes data to and from a bucket, and checks who can read it.</summary>
 [Collection(CloudInstallationFixture.Name)]
-public sealed class CloudDataTests(CloudInstallationFixture fixture)
+public sealed class CloudDataTests(CloudInstallationFixture fixture) : IAsyncDisposable
 {
+    public async ValueTask DisposeAsync() => await OpenInvestigations.CloseAllAsync(fixture.Installation);
+
     [CloudFact]
     public async Task PipedData_ReachesTheBucketAndComesBackIntact_AndIsInNoRecord()
     {

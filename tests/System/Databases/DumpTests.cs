@@ -7,13 +7,15 @@ namespace Cavra.Actors.SystemTests.Databases;
 
 /// <summary>Compares dumps with those of the real programs, and restores them.</summary>
 [Collection(DatabaseInstallationFixture.Name)]
-public sealed partial class DumpTests(DatabaseInstallationFixture fixture)
+public sealed partial class DumpTests(DatabaseInstallationFixture fixture) : IAsyncDisposable
 {
     private const string People = "CREATE TABLE people (id int PRIMARY KEY, name text); INSERT INTO people VALUES (1, 'planted-name'), (2, NULL)";
 
     private string Folder => fixture.Installation.Data.Root;
 
     private string[] Superuser => ["-h", Path.GetDirectoryName(fixture.SocketPath)!, "-p", $"{new Uri(fixture.Url).Port}", "-U", "postgres"];
+
+    public async ValueTask DisposeAsync() => await OpenInvestigations.CloseAllAsync(fixture.Installation);
 
     [Fact]
     public async Task PgDump_Typed_CanBeRestored_AndShowsNeitherRowsNorPassword()
@@ -122,6 +124,7 @@ public sealed partial class DumpTests(DatabaseInstallationFixture fixture)
         var run = new SqlRun(await fixture.Client.WaitUntilSettledAsync(id));
         run.State.ShouldBe("completed", run.Summary + (await fixture.TryRunAsync("run", "logs", $"{id}")).Output);
         await fixture.RunAsync("cp", "--run", $"{id}", file);
+        await OpenInvestigations.CloseAllAsync(fixture.Installation);
         return id;
     }
 

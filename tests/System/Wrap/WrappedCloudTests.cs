@@ -6,7 +6,7 @@ namespace Cavra.Actors.SystemTests.Wrap;
 
 /// <summary>Runs the real AWS CLI against MinIO, by itself and under <c>cavra wrap</c>.</summary>
 [Collection(CloudInstallationFixture.Name)]
-public sealed class WrappedCloudTests(CloudInstallationFixture fixture) : IDisposable
+public sealed class WrappedCloudTests(CloudInstallationFixture fixture) : IAsyncDisposable
 {
     private const int OrdinaryCallCount = 3;
 
@@ -55,7 +55,11 @@ public sealed class WrappedCloudTests(CloudInstallationFixture fixture) : IDispo
 
     private readonly WrappedProgram _program = CreateProgram(fixture);
 
-    public void Dispose() => _program.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        _program.Dispose();
+        await OpenInvestigations.CloseAllAsync(fixture.Installation);
+    }
 
     [CloudFact]
     public async Task GeneratedCalls_KilledAndRepeated_MatchTheRealAwsCli()
@@ -74,9 +78,13 @@ public sealed class WrappedCloudTests(CloudInstallationFixture fixture) : IDispo
         await PrepareAsync(_program, outside.Folder);
         var actual = await _program.RunAgentAsync($"{WrapTests.ComparisonFunctions}{attempts}\n{ListFiles}", "--cloud", "aws-prod");
 
-        actual.Output.Replace(_program.Name, plain.Name, StringComparison.Ordinal).ShouldBe(expected.Output, $"seed {seed}");
+        SortLines(actual.Output.Replace(_program.Name, plain.Name, StringComparison.Ordinal)).ShouldBe(SortLines(expected.Output), $"seed {seed}");
         (await ReadBucketAsync(_program.Name)).ShouldBe(await ReadBucketAsync(plain.Name), $"seed {seed}");
         expected.Output.ShouldMention("upload: ./o.csv");
+
+        // The AWS CLI transfers the files of one call in parallel.
+        static string SortLines(string output) =>
+            string.Join("\n\n", output.Split("\n\n").Select(call => string.Join('\n', call.Split('\n').Order(StringComparer.Ordinal))));
     }
 
     [CloudFact]

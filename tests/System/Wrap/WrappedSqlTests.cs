@@ -5,7 +5,7 @@ namespace Cavra.Actors.SystemTests.Wrap;
 
 /// <summary>Runs psql, mysql and mariadb under <c>cavra wrap</c>. The real clients run the same calls in a copy of the database.</summary>
 [Collection(DatabaseInstallationFixture.Name)]
-public sealed partial class WrappedSqlTests(DatabaseInstallationFixture fixture) : IDisposable
+public sealed partial class WrappedSqlTests(DatabaseInstallationFixture fixture) : IAsyncDisposable
 {
     // Cavra's own lines, and an error's position in its statement, are not compared. Only MariaDB's client repeats a failed statement.
     private const string Functions = """
@@ -19,7 +19,11 @@ public sealed partial class WrappedSqlTests(DatabaseInstallationFixture fixture)
 
     private readonly WrappedProgram _program = new(fixture.Installation);
 
-    public void Dispose() => _program.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        _program.Dispose();
+        await OpenInvestigations.CloseAllAsync(fixture.Installation);
+    }
 
     [Fact]
     public async Task Script_ReadsExportsAndChangesRows_AndOneUndoReversesIt()
