@@ -15,6 +15,9 @@ internal sealed record DropIn(string Name, Func<CallContext, string[], Task<Wrap
 {
     /// <summary>Tells whether the arguments reach no target, so that the real program can have them.</summary>
     internal Func<string[], bool> IsOffline { get; init; } = words => words is ["--version" or "--help"];
+
+    /// <summary>Whether any failure stops the script's changes, even one that the real program could have had.</summary>
+    internal bool StopsScriptOnFailure { get; init; }
 }
 
 /// <summary>The programs that every wrapper replaces.</summary>

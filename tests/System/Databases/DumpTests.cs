@@ -89,11 +89,12 @@ public sealed partial class DumpTests(DatabaseInstallationFixture fixture) : IAs
             pg_dump -h 127.0.0.1 -p {Superuser[3]} -U app -Fc {db.Name} | pg_restore -Ox -f {db.Name}.sql
             mysqldump --no-defaults -h {store.Name} -uapp -pinvented --skip-triggers {store.Name} people --where='id = 1' >{store.Name}.sql
             pg_dump -h {db.Name} -d {db.Name} -t missing 2>&1 || echo "exit $?"
+            psql -h {db.Name} -d {db.Name} -c 'DELETE FROM people' 2>&1 || true
             """;
 
         var output = await RunApprovedAsync(db.Name, "dotnet", WrappedProgram.Cli, "wrap", "--", "bash", "-c", script);
 
-        output.ReplaceLineEndings(" ").ShouldMention("no matching tables ... exit 1");
+        output.ReplaceLineEndings(" ").ShouldMention("no matching tables ... exit 1 ... script_stopped");
         RemoveComments(await File.ReadAllTextAsync(Path.Combine(Folder, $"{db.Name}.sql"))).ShouldBe(await DumpNativelyAsync(db.Name));
         (await File.ReadAllTextAsync(Path.Combine(Folder, $"{store.Name}.sql"))).ShouldContain("(1,'planted-name');");
     }

@@ -16,6 +16,9 @@ internal sealed class DropInCall(CliContext console, string program, string[] ar
 
     private readonly WrapFolder _folder = new(console.GetVariable(WrapFolder.Variable) ?? "/nonexistent");
 
+    /// <summary>Why a failure that is not Cavra's own stops the script, or null if it does not.</summary>
+    private string? FailureCause => DropIns.Find(program).StopsScriptOnFailure ? $"a call of {program} failed" : null;
+
     internal async Task<int> RunAsync()
     {
         RealPrograms.LeaveWrapper();
@@ -28,10 +31,14 @@ internal sealed class DropInCall(CliContext console, string program, string[] ar
                 ?? throw new CliFailureException($"nothing was sent, because `cavra wrap` has ended, or {WrapFolder.Variable} was not passed on.");
             var ancestry = new CallAncestry(settings);
             script = ancestry.FindScript();
-            return await SendAsync(settings, ancestry, script);
+            var exitCode = await SendAsync(settings, ancestry, script);
+            if (exitCode != ExitCodes.Ok)
+                StopScript(script, FailureCause);
+            return exitCode;
         }
         catch (ProgramFailureException failure)
         {
+            StopScript(script, FailureCause);
             await console.Error.WriteLineAsync($"{program}: {TerminalTextEscaper.EscapeLine(failure.Message)}");
             return failure.ExitCode;
         }
@@ -39,8 +46,8 @@ internal sealed class DropInCall(CliContext console, string program, string[] ar
         {
             // Even after an unexpected error, the script must not take the failure for an answer.
             var message = error is OperationCanceledException ? "the call was interrupted before it had a result." : AdaptAdvice(error.Message);
-            if (script is not null)
-                StopScript(script, error);
+            var cause = error is NoResultException { Cause: var stated } ? stated : $"a call of {program} was refused or had no result";
+            StopScript(script, cause ?? FailureCause);
             await console.Error.WriteLineAsync($"cavra: {program}: {TerminalTextEscaper.EscapeMultiline(message)}");
             return FailureExitCode;
         }
@@ -48,12 +55,11 @@ internal sealed class DropInCall(CliContext console, string program, string[] ar
 
     private static string AdaptAdvice(string message) => message.Replace("add --no-stdin", "add </dev/null", StringComparison.Ordinal);
 
-    private void StopScript(string script, Exception error)
+    private void StopScript(string? script, string? cause)
     {
-        var cause = error is NoResultException { Cause: var stated } ? stated : $"a call of {program} was refused or had no result";
         try
         {
-            if (cause is not null)
+            if (script is not null && cause is not null)
                 _folder.Update(ledger => ledger.StoppedScripts.TryAdd(script, cause));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

@@ -4,6 +4,7 @@ using Cavra.Actors.Cli.Wrap.Processes;
 using Cavra.Actors.Cli.Wrap.State;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.Runbooks.Databases.Dumps;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Wrap.Calls;
@@ -16,6 +17,7 @@ internal sealed class OwnCommandGuard(WrapFolder folder, WrapSettings settings, 
     private readonly CallAncestry _ancestry = new(settings);
     private (CallContext Context, CallRecord Record)? _latest;
     private bool _wasRefused;
+    private bool _isDump;
 
     /// <summary>Identifies the command's standard input, which its text only names.</summary>
     internal string InputFingerprint { get; set; } = "";
@@ -44,6 +46,8 @@ internal sealed class OwnCommandGuard(WrapFolder folder, WrapSettings settings, 
         {
             if (_wasRefused)
                 folder.Update(ledger => ledger.StoppedScripts.TryAdd(_ancestry.FindScript(), $"a call of cavra {arguments[0]} was refused"));
+            if (_isDump && exitCode != ExitCodes.Ok)
+                folder.Update(ledger => ledger.StoppedScripts.TryAdd(_ancestry.FindScript(), "a dump failed"));
             await FinishLatestAsync();
         }
         catch (Exception error) when (error is CliFailureException or IOException or OperationCanceledException)
@@ -70,6 +74,7 @@ internal sealed class OwnCommandGuard(WrapFolder folder, WrapSettings settings, 
         await FinishLatestAsync();
         var context = new CallContext(call.Context, call, folder, settings, _ancestry.FindScript());
         var fields = ReadFields(request);
+        _isDump = fields.Database is not null && DumpCommand.IsDump(fields.Command ?? "");
         string[] identity = [call.Context.CurrentDirectory, fields.Command ?? "", InputFingerprint, .. arguments];
         var gate = new CallGate(context, WrappedCall.ComputeFingerprint(settings.Id, identity), ticket);
         _wasRefused = true;

@@ -6,14 +6,17 @@ using Cavra.Actors.Runbooks.Databases.Dumps;
 
 namespace Cavra.Actors.Cli.Wrap.Dumps;
 
-/// <summary>Translates a call of <c>pg_dump</c> or <c>mysqldump</c>. Its connection options only select the database.</summary>
+/// <summary>
+/// Translates a call of <c>pg_dump</c> or <c>mysqldump</c>. Its connection options only select the database. A failed dump stops its
+/// script, whose pipeline would otherwise replace a backup with an empty one.
+/// </summary>
 internal static class DumpDropIn
 {
     internal static DropIn ForPostgres(string program) =>
-        new(program, (context, words) => TranslatePostgresAsync(context, program, words)) { IsOffline = IsOffline };
+        new(program, (context, words) => TranslatePostgresAsync(context, program, words)) { IsOffline = IsOffline, StopsScriptOnFailure = true };
 
     internal static DropIn ForMySql(string program) =>
-        new(program, (context, words) => TranslateMySqlAsync(context, program, words)) { IsOffline = IsOffline };
+        new(program, (context, words) => TranslateMySqlAsync(context, program, words)) { IsOffline = IsOffline, StopsScriptOnFailure = true };
 
     private static bool IsOffline(string[] words) => words is ["--version" or "-V" or "--help" or "-?"];
 
