@@ -87,7 +87,7 @@ public sealed partial class DumpTests(DatabaseInstallationFixture fixture) : IAs
         var script = $"""
             set -eo pipefail
             pg_dump -h 127.0.0.1 -p {Superuser[3]} -U app -Fc {db.Name} | pg_restore -Ox -f {db.Name}.sql
-            mysqldump --no-defaults -h {store.Name} -uapp -pinvented --skip-triggers {store.Name} people --where='id = 1' >{store.Name}.sql
+            mysqldump --no-defaults -h {store.Name} -uapp -pinvented --force --skip-triggers {store.Name} people --where='id = 1' >{store.Name}.sql
             pg_dump -h {db.Name} -d {db.Name} -t missing 2>&1 || echo "exit $?"
             psql -h {db.Name} -d {db.Name} -c 'DELETE FROM people' 2>&1 || true
             """;

@@ -24,7 +24,10 @@ internal sealed class MySqlDumpProgram : DumpProgram
     internal override IEnumerable<string> ListArguments(string path, DumpCommand dump, DumpConnection connection)
     {
         var isMariaDb = File.Exists(Path.Combine(Path.GetDirectoryName(path)!, "mariadb-dump"));
-        var options = dump.Options.Where(option => !isMariaDb || !MySqlOptions.Contains(option.Name)).Select(option => option.ToArgument());
+
+        // With --force, the program would skip what it cannot read. An incomplete dump must fail.
+        var options = dump.Options.Where(option => option.Name != "force" && !(isMariaDb && MySqlOptions.Contains(option.Name)))
+            .Select(option => option.ToArgument());
         var tables = dump.Has("databases") && !dump.Has("tables") ? [] : dump.Operands.Skip(1);
         return
         [

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Runbooks.Databases.Engines.MySql;
 public sealed class MySqlDumpRules : DumpRules
 {
     private const string Others = "r,result-file= w,where= B,databases tables single-transaction opt skip-opt N,no-set-names X,xml compatible= "
-        + "default-character-set= ignore-table= ignore-table-data= max-allowed-packet= net-buffer-length= set-gtid-purged= ";
+        + "default-character-set= ignore-table= ignore-table-data= max-allowed-packet= net-buffer-length= set-gtid-purged= f,force ";
 
     /// <summary>Each can have a value such as <c>false</c>, or the prefix <c>skip-</c>.</summary>
     private const string Switches = """
