@@ -87,13 +87,15 @@ public sealed partial class DumpTests(DatabaseInstallationFixture fixture) : IAs
         var script = $"""
             set -eo pipefail
             pg_dump -h 127.0.0.1 -p {Superuser[3]} -U app -Fc {db.Name} | pg_restore -Ox -f {db.Name}.sql
+            mysql --no-defaults -h {store.Name} {store.Name} -Ne 'SHOW DATABASES' 2>/dev/null
             mysqldump --no-defaults -h {store.Name} -uapp -pinvented --force --skip-triggers {store.Name} people --where='id = 1' >{store.Name}.sql
             pg_dump -h {db.Name} -d {db.Name} -t missing 2>&1 || echo "exit $?"
             psql -h {db.Name} -d {db.Name} -c 'DELETE FROM people' 2>&1 || true
             """;
 
-        var output = await RunApprovedAsync(db.Name, "dotnet", WrappedProgram.Cli, "wrap", "--", "bash", "-c", script);
+        var output = await RunApprovedAsync(db.Name, "bash", "-c", "dotnet \"$0\" wrap -- bash -c \"$1\" 2>&1", WrappedProgram.Cli, script);
 
+        output.ShouldMention("warning: mysql lists only");
         output.ReplaceLineEndings(" ").ShouldMention("no matching tables ... exit 1 ... script_stopped");
         RemoveComments(await File.ReadAllTextAsync(Path.Combine(Folder, $"{db.Name}.sql"))).ShouldBe(await DumpNativelyAsync(db.Name));
         (await File.ReadAllTextAsync(Path.Combine(Folder, $"{store.Name}.sql"))).ShouldContain("(1,'planted-name');");
