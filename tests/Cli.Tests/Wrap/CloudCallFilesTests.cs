@@ -1,4 +1,6 @@
+using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Runbooks.Clouds;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Tests.Wrap;
 
@@ -28,4 +30,11 @@ public sealed class CloudCallFilesTests
         string.Join(' ', files.Paths.OrderBy(path => path.Index).Select(path => (path.IsDestination ? ">" : "<") + path.Path)).ShouldBe(expected);
         files.Paths.ShouldAllBe(path => words[path.Index + 1].EndsWith(path.Path, StringComparison.Ordinal));
     }
+
+    [Theory]
+    [InlineData("aws s3 cp - s3://b/x", true)]
+    [InlineData("aws s3api put-object --body /dev/stdin", true)]
+    [InlineData("./deploy.sh --dry-run a-b", false)]
+    public void Call_WithStandardInputAsItsSource_IsNotAdvisedToRunWithoutIt(string call, bool namesInput) =>
+        StdinRules.NamesStdin(ShellQuoting.FormatCommand(call.Split(' '))).ShouldBe(namesInput);
 }

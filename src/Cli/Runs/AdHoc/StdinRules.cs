@@ -27,6 +27,9 @@ internal static partial class StdinRules
     internal static bool MayReadStdin(string command) => command.AsSpan().ContainsAny("`(<")
         || !CommandSeparatorRegex().Split(command).Where(list => !string.IsNullOrWhiteSpace(list)).All(list => IgnoresInput(list.Split('|')[0]));
 
+    /// <summary>Returns whether an argument stands for standard input, so that running the command without it would store empty data.</summary>
+    internal static bool NamesStdin(string command) => command.Split(' ').Any(word => IsStdinArgument(word.Trim('\'')));
+
     /// <summary>Refuses input that the command cannot get, or must not.</summary>
     internal static void Check(string? command, byte[] input)
     {
@@ -50,10 +53,13 @@ internal static partial class StdinRules
     {
         if (PlainCommandParser.Parse(command) is not [var path, ..] words)
             return false;
-        if (words.Any(word => word == "-" || word.EndsWith("=-", StringComparison.Ordinal) || StdinDeviceRegex().IsMatch(word))) return false;
+        if (words.Any(IsStdinArgument)) return false;
         var program = Path.GetFileName(path);
         return NonReaders.Contains(program) || (FileReaders.Contains(program) && words.Skip(1).Any(word => word.StartsWith('/')));
     }
+
+    private static bool IsStdinArgument(string word) =>
+        word == "-" || word.EndsWith("=-", StringComparison.Ordinal) || StdinDeviceRegex().IsMatch(word);
 
     [GeneratedRegex(@"[;&\n]|\|\|", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex CommandSeparatorRegex();

@@ -40,10 +40,13 @@ internal sealed record CallContext(CliContext Console, ApiCommandContext Api, Wr
     {
         if (PipedInputReader.StartIfRedirected(Console, maxBytes) is not { } reader)
             return (PipedData.Empty, null);
-        var data = await reader.ReadStartAsync(
-            () => StandardInputAnalyzer.Analyze(command),
-            () => Notify("a call is waiting for standard input; to run it without, add </dev/null"),
-            Api.CancellationToken);
+        var data = await reader.ReadStartAsync(() => StandardInputAnalyzer.Analyze(command), ReportWait, Api.CancellationToken);
         return data is null ? (PipedData.Empty, reader.FirstRead) : (data, null);
+
+        void ReportWait()
+        {
+            if (!StdinRules.NamesStdin(command))
+                Notify("a call is waiting for standard input; to run it without, add </dev/null");
+        }
     }
 }

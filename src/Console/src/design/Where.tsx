@@ -80,5 +80,6 @@ export function rolloutText({ at_once, canary, stop_after }: Rollout): string {
 export const fileTexts = (files: readonly InputFile[] | null | undefined): string[] =>
   (files ?? []).map((file) => {
     const folder = findFolderName(file)
-    return folder ? `uses the folder ${folder}` : `reads the file ${file.name}, ${file.size} bytes, SHA-256 ${file.sha256}`
+    const source = file.input.startsWith('stdin-') ? file.name : `the file ${file.name}`
+    return folder ? `uses the folder ${folder}` : `reads ${source}, ${file.size} bytes, SHA-256 ${file.sha256}`
   })

@@ -114,7 +114,7 @@ public sealed class NamedScriptFinder
     {
         if (statement.InputFile is { Literal: PipedInput.Path })
         {
-            AddUncovered("any script that the input names", "the input is sent separately");
+            AddUncovered("other scripts that the piped script may run", "only the piped script itself is sent");
         }
         else if (statement.InputFile is { } file)
         {
