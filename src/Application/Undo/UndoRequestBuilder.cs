@@ -3,6 +3,7 @@ using Cavra.Actors.Application.Teams;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Undo;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Plans.Privacy;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -74,6 +75,7 @@ public sealed class UndoRequestBuilder(
         var undo = new UndoableChanges(string.Join('\n', titles), parts, [])
         {
             Warnings = [.. new UndoWarningFormatter(changes).ListWarnings(later)],
+            HasPrivateData = changes.Exists(change => HasPrivateData(change.Run.Plan)),
         };
         var unselected = later.Select(change => change.ToRemaining("it ran later, and may have used what this undo removes"));
         var repeated = outline.Repeated.Select(change => (change.Run.Id, change.Step.Number));
@@ -90,6 +92,8 @@ public sealed class UndoRequestBuilder(
         var permissions = await access.LoadAsync(actor.Tenant, [run.Id], cancellationToken);
         return permissions.CheckControl(actor, run.Id) ?? accounts.CheckScope(actor, run.Plan.RunbookId, run.Plan.Environment);
     }
+
+    private static bool HasPrivateData(SessionPlan plan) => plan.PrivateTo is not null || plan.Steps.Any(PrivacyPlanner.ReceivesData);
 
     private static PlanRequest CreateRequest(Actor actor, Session newest, UndoOutline outline, UndoableChanges undo)
     {

@@ -294,6 +294,7 @@ internal sealed partial class SessionPlanner(
             AsksWhenUnhealthy = request.Command is { AsksWhenUnhealthy: true },
             PausesOnFailure = request.Command is { PausesOnFailure: true },
             IsWrapped = request.Command is { IsWrapped: true },
+            UndoesPrivateData = request.Undo is { HasPrivateData: true },
             IsForAiAgent = request is { Command: not null, Actor.Source: SessionSource.Agent },
             Policy = policyData,
             Credentials = _credentials,

@@ -39,13 +39,14 @@ public sealed class FileCopyPlanTests
     }
 
     [Fact]
-    public void Upload_UnderStrict_BindsItsHashAndNeedsUpgradedWorker()
+    public void Upload_UnderStrict_BindsItsHash_IsPrivate_AndNeedsUpgradedWorker()
     {
         var (plan, problems) = Compile(new("/srv/a", Content), PolicyData.Default);
         var other = Compile(new("/srv/a", Content with { Sha256 = new('b', 64) }), PolicyData.Default).Plan!;
 
         problems.ShouldBeEmpty();
         plan!.Gates.Single().Digest.ShouldNotBe(other.Gates.Single().Digest);
+        plan.Steps.ShouldAllBe(step => step.HasPrivateOutput);
         plan.Requirements.Capabilities.ShouldContain(StandardWorker.Capability);
     }
 

@@ -32,7 +32,7 @@ public sealed class PipedInputSystemTests
     }
 
     [Fact]
-    public async Task TextForAFile_HasADiffAndAnUndo_AndIsNotInTheTitle()
+    public async Task TextForAFile_HasADiffAndAnUndo_ThatViewersCannotRead()
     {
         await _site.RunOnWebAsync("echo workers 4 >/etc/piped.conf");
         var request = "";
@@ -48,8 +48,15 @@ public sealed class PipedInputSystemTests
         request.ReplaceLineEndings(" ").ShouldMention("-workers 4 ... +workers 8");
         (await _cli.ReadAsync("viewer", $"executions?ticket_id={_cli.Ticket}")).ShouldNotContain("workers 8");
         (await _site.RunOnWebAsync("cat /etc/piped.conf")).ShouldBe("workers 8");
-        await _site.ApproveAsync(await _site.UndoAsync(result.Run!.Value), "completed");
+        var undo = await _site.UndoAsync(result.Run!.Value);
+        await _site.ApproveAsync(undo, "completed");
         (await _site.RunOnWebAsync("cat /etc/piped.conf")).ShouldBe("workers 4");
+        foreach (var run in (long[])[result.Run.Value, undo])
+        {
+            (await _cli.ReadAsync("operator", $"executions/{run}/events")).ShouldContain("workers 8");
+            foreach (var path in (string[])[$"executions/{run}", $"executions/{run}/events", $"approvals?state=all&session_id={run}"])
+                (await _cli.ReadAsync("viewer", path)).ShouldNotContain("workers 8");
+        }
     }
 
     [Fact]

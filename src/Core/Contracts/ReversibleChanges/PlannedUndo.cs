@@ -151,6 +151,9 @@ public sealed record UndoableChanges(string Title, ImmutableArray<UndoPart> Part
 
     /// <summary>The paused run that made the changes. It is cancelled once the undo has been planned.</summary>
     [Id(521)] public PausedRun? PausedRun { get; init; }
+
+    /// <summary>Whether the undo's diff can show piped or uploaded data, or what a private run has written.</summary>
+    [Id(1500)] public bool HasPrivateData { get; init; }
 }
 
 /// <summary>A run, and the event that started its current pause.</summary>

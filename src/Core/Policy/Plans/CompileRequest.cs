@@ -85,6 +85,9 @@ public sealed record CompileRequest : PlanningRequest
     /// <inheritdoc cref="AdHocCommand.IsWrapped"/>
     public bool IsWrapped { get; init; }
 
+    /// <inheritdoc cref="UndoableChanges.HasPrivateData"/>
+    public bool UndoesPrivateData { get; init; }
+
     /// <summary>Whether an AI agent sent the ad hoc command. Such plans are never cached.</summary>
     public bool IsForAiAgent { get; init; }
 

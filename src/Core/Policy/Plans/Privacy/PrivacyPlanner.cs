@@ -48,7 +48,14 @@ public static class PrivacyPlanner
         }
 
         MarkDumps(steps);
+        if (request.UndoesPrivateData || steps.Exists(entry => ReceivesData(entry.Planned)))
+            MarkAllOutput(steps);
     }
+
+    /// <summary>Returns whether the requester pipes or uploads data to the step.</summary>
+    public static bool ReceivesData(PlannedStep step) => step.Copy is { Upload: not null }
+        || PipedInput.Find(step.Files) is not null
+        || step.Command.Argv.Any(word => word.Contains(Actors.Kubernetes.LocalFiles.PipedManifestPath, StringComparison.Ordinal));
 
     /// <summary>Hides a run from viewers if a person has typed it, and it only reads private data. Its output then needs no masks.</summary>
     public static SessionPlan HideTypedReads(CompileRequest request, SessionPlan plan, Actor requester)
@@ -86,6 +93,13 @@ public static class PrivacyPlanner
             if (seesWorkFolder && step is { Omitted: null, Ask: null })
                 steps[step.Number - 1] = (step with { HasPrivateOutput = true, HasPrivateFiles = !step.Keep.IsDefaultOrEmpty }, source);
         }
+    }
+
+    /// <summary>The data can also be in a preview step, and in the diff of a later command. A database's rows have their own rules.</summary>
+    private static void MarkAllOutput(List<(PlannedStep Planned, RunbookStep Step)> steps)
+    {
+        foreach (var (step, source) in steps.FindAll(entry => entry.Planned is { Database: null }))
+            steps[step.Number - 1] = (step with { HasPrivateOutput = true }, source);
     }
 
     /// <summary>A written rollback or preview prints into the same step.</summary>
