@@ -82,6 +82,14 @@ public static class CommandRules
         return MarkWrapped(command) with { Then = [.. command.Then.Select(MarkWrapped)] };
     }
 
+    /// <summary>Hides the run of wrapped commands from viewers.</summary>
+    public static AdHocCommand Hide(AdHocCommand command, FieldErrors errors)
+    {
+        if (!command.IsWrapped)
+            errors.Fail("private", "requires 'wrapped'");
+        return command with { IsPrivate = true, Then = [.. command.Then.Select(next => next with { IsPrivate = true })] };
+    }
+
     private static AdHocCommand MarkWrapped(AdHocCommand command) =>
         command with { IsWrapped = true, Folder = command.Folder is { } folder ? folder with { IsFromWrapper = true } : null };
 

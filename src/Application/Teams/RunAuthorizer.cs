@@ -56,9 +56,8 @@ public sealed class RunAuthorizer(AccessMapProvider maps, IAccessStore store, Ru
         var visible = await FilterAsync(actor, steps, step => step.SessionId, cancellationToken);
         var scope = AccessScope.ForTarget(TargetKindNames.Host, host);
         if (visible.Length == steps.Length || !(await maps.GetMapForAsync(actor.Tenant, scope)).CanReadDefinition(actor, scope)) return visible;
-        var permissions = await LoadAsync(actor.Tenant, steps.Select(step => step.SessionId), cancellationToken);
         var changes = steps.Except(visible)
-            .Where(step => step is { IsRead: false, Outcome: not StepOutcome.NotRun } && !permissions.IsPrivate(step.SessionId))
+            .Where(step => step is { IsRead: false, Outcome: not StepOutcome.NotRun })
             .Select(step => step with { Restricted = true, TicketId = "", RunbookId = "", StepName = "A step of a restricted run", Detail = null });
         return [.. visible.Concat(changes).OrderByDescending(step => (step.At, step.SessionId.Value, step.StepNumber, step.Attempt))];
     }

@@ -294,6 +294,7 @@ internal sealed partial class SessionPlanner(
             AsksWhenUnhealthy = request.Command is { AsksWhenUnhealthy: true },
             PausesOnFailure = request.Command is { PausesOnFailure: true },
             IsWrapped = request.Command is { IsWrapped: true },
+            PrivateTo = request.Command is { IsPrivate: true } ? request.Actor.Subject : null,
             UndoesPrivateData = request.Undo is { HasPrivateData: true },
             IsForAiAgent = request is { Command: not null, Actor.Source: SessionSource.Agent },
             Policy = policyData,

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Silo.Notifications;
 
@@ -12,7 +13,8 @@ internal static class PrivateRunRedactor
 
     public static NotificationContent Redact(NotificationContent notice)
     {
-        var payload = RemoveCommands(notice, "A private read");
+        var isScript = notice.GetFieldText("title") == AdHocCommand.PrivateTitle;
+        var payload = RemoveCommands(notice, isScript ? AdHocCommand.PrivateTitle : "A private read");
         payload.Remove("grant_problem");
         return notice with { Payload = JsonElement.Parse(payload.ToJsonString()), Details = null };
     }

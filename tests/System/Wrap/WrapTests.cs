@@ -16,6 +16,20 @@ public sealed partial class WrapTests : IClassFixture<WrapFixture>, IDisposable
     public void Dispose() => _program.Dispose();
 
     [Fact]
+    public async Task PipedScript_ReachesApprovers_ButNotViewers()
+    {
+        var result = await _program.RunScriptAsync("""
+            ssh web-1 bash -s <<<"echo planted-line >$N.script"
+            """);
+
+        result.ExitCode.ShouldBe(0, result.Error);
+        _program.Requests[0].ToJsonString().ShouldContain("planted-line");
+        var seen = await _program.ReadAsViewerAsync();
+        seen.ShouldContain("not_found");
+        seen.ShouldNotContain("planted-");
+    }
+
+    [Fact]
     public async Task Script_ChangesAHostAndACluster_AndOneUndoReversesBoth()
     {
         await _program.ReadHostAsync($"echo port=80 >{_program.Name}");

@@ -68,6 +68,23 @@ internal sealed class WrappedProgram(RunningInstallation installation, WrapFixtu
         return [.. page!["items"]!.AsArray().OfType<JsonNode>().Reverse()];
     }
 
+    /// <summary>Returns all that a viewer gets of the ticket's runs.</summary>
+    internal async Task<string> ReadAsViewerAsync()
+    {
+        using var viewer = installation.CreateClient("viewer");
+        var paths = from run in await ListRunsAsync()
+                    from part in (string[])["", "/steps", "/events"]
+                    select $"executions/{run["session_id"]}{part}";
+        var seen = new List<string>();
+        foreach (var path in paths.Append($"executions?ticket_id={Ticket}"))
+        {
+            using var response = await viewer.GetAsync(new Uri($"/api/v1/{path}", UriKind.Relative));
+            seen.Add(await response.Content.ReadAsStringAsync());
+        }
+
+        return string.Join(' ', seen);
+    }
+
     /// <summary>Runs the CLI outside the wrapper, and votes on the ticket's requests.</summary>
     internal Task<Result> RunCliAsync(params string[] arguments) => RunAsync("dotnet", [Cli, .. arguments]);
 

@@ -45,6 +45,11 @@ public sealed partial class WrappedSqlTests(DatabaseInstallationFixture fixture)
         (await _program.RunCliAsync("run", "undo", "--all", _program.Ticket, "--watch", "--exit-status")).ExitCode.ShouldBe(0);
 
         (await db.AdministerAsync("SELECT count(*) FROM people")).ShouldBe("4");
+        _program.Requests[1].ToJsonString().ShouldContain("DELETE FROM people");
+        var seen = await _program.ReadAsViewerAsync();
+        seen.ShouldMention("Undo run");
+        seen.ShouldNotContain("DELETE FROM people");
+        seen.ShouldNotContain("SELECT name");
     }
 
     [Fact]

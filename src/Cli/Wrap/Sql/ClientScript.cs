@@ -35,6 +35,9 @@ internal sealed class ClientScript(CallContext context, SqlEngine engine)
 
     internal bool HasReadStandardInput { get; private set; }
 
+    /// <summary>Whether any of the text comes from a file or from standard input.</summary>
+    internal bool HasReadFile => _fileCount > 0;
+
     internal IEnumerable<ScriptEntry> SentEntries => Entries.Where(entry => entry.Sql is not null);
 
     internal static CliFailureException Refuse(string subject, string advice = "") =>

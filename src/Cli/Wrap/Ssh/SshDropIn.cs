@@ -38,9 +38,12 @@ internal static class SshDropIn
         // A login is refused without input, so like a read, it waits only for a running producer.
         var reader = command.Length == 0 ? "cat" : command;
         var (input, lateInput) = mayRead ? await context.OpenInputAsync(reader) : (PipedData.Empty, null);
-        if (command is "" or "bash" or "bash -s")
+        var startsShell = command is "" or "bash" or "bash -s";
+        if (startsShell)
             (command, input) = ReadScript(input, host.Name);
         var request = new CommandOfHandRequest { Command = command, Hosts = [host.Name], InferRollback = true };
+        if (startsShell && input.IsEmpty)
+            request.Private = true;
         var fingerprint = WrappedCall.ComputeFingerprint(context.Settings.Id, ["ssh", host.Name, command]);
         var call = new WrappedCall(context.SelectTicket(host.Environment), fingerprint, () => Task.FromResult(request)) { LateInput = lateInput };
         return await call.WithStreamsAsync(context, request, input);

@@ -18,6 +18,9 @@ public sealed record AdHocCommand(string Text)
     /// <summary>Ends a read that a client makes for its own use, which timelines and drafts leave out.</summary>
     public const string HelperComment = " # asked by cavra";
 
+    /// <summary>Replaces the title and the step names of a private request, which undos, locks and notifications quote.</summary>
+    public const string PrivateTitle = "A private script";
+
     /// <summary>The rollback that restores what the command changed.</summary>
     public const string AutoRollback = "auto";
 
@@ -130,6 +133,9 @@ public sealed record AdHocCommand(string Text)
 
     /// <summary>Whether the command runs as its own tool would run it: without <c>set -eu</c>, and without a rollback after a failure.</summary>
     [Id(980)] public bool IsWrapped { get; init; }
+
+    /// <summary>Whether the text comes from a file or from standard input, so that only the requester, approvers and auditors see the run.</summary>
+    [Id(1500)] public bool IsPrivate { get; init; }
 
     /// <summary>Whether the command names hosts or any other target.</summary>
     [JsonIgnore] public bool HasTargets => !Hosts.IsDefaultOrEmpty || (Cluster ?? Database ?? Target) is not null;

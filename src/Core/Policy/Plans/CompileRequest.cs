@@ -85,6 +85,9 @@ public sealed record CompileRequest : PlanningRequest
     /// <inheritdoc cref="AdHocCommand.IsWrapped"/>
     public bool IsWrapped { get; init; }
 
+    /// <summary>The requester of a private command, or null. Such plans are never cached.</summary>
+    public string? PrivateTo { get; init; }
+
     /// <inheritdoc cref="UndoableChanges.HasPrivateData"/>
     public bool UndoesPrivateData { get; init; }
 

@@ -29,7 +29,7 @@ public static class AdHocRunbookBuilder
         var masked = new Runbook
         {
             RunbookId = AdHocCommand.RunbookId,
-            Title = FormatName(string.Join('\n', command.GetAllCommands().Select(GetTitleText))),
+            Title = command.IsPrivate ? AdHocCommand.PrivateTitle : FormatName(string.Join('\n', command.GetAllCommands().Select(GetTitleText))),
             Environments = RunbookBinder.AllEnvironments,
             Steps = [.. command.GetAllCommands().Select(each => CreateStep(each, text => AdHocCommandValidator.MaskText(text, each)))],
         };
@@ -57,6 +57,8 @@ public static class AdHocRunbookBuilder
             Copy = command.Copy,
             Input = command.Input,
         };
+        if (request.IsPrivate)
+            step = step with { Name = AdHocCommand.PrivateTitle };
         if (command.Folder is { } folder)
             step = step with { Folder = new(folder.Name, folder.Size, folder.Sha256), Cwd = StepFolder.CopyPath };
         if (command.Copy is { IsOutput: false, Export: null, IsImport: false } copy)

@@ -38,6 +38,7 @@ internal static class PlanAssembler
             PolicyRevision = request.PolicyRevision,
             PolicyPreset = request.Policy.Preset,
             Origin = request.Origin,
+            PrivateTo = request.PrivateTo,
             Rounds = BuildHostRounds(steps),
             PointOfNoReturn = steps.Find(s => s.Planned is { Irreversible: true, Omitted: null }).Planned?.Number,
         };
