@@ -16,16 +16,19 @@ public sealed partial class WrapTests : IClassFixture<WrapFixture>, IDisposable
     public void Dispose() => _program.Dispose();
 
     [Fact]
-    public async Task PipedScript_ReachesApprovers_ButNotViewers()
+    public async Task PipedScriptAndData_ReachApprovers_ButNotViewers()
     {
         var result = await _program.RunScriptAsync("""
             ssh web-1 bash -s <<<"echo planted-line >$N.script"
+            echo planted-row >rows; scp rows web-1:$N.rows
+            ssh web-1 "cat >$N.piped" <rows
             """);
 
         result.ExitCode.ShouldBe(0, result.Error);
         _program.Requests[0].ToJsonString().ShouldContain("planted-line");
+        _program.Requests[1].ToJsonString().ShouldContain("planted-row");
         var seen = await _program.ReadAsViewerAsync();
-        seen.ShouldContain("not_found");
+        seen.ShouldContain($"{_program.Name}.rows");
         seen.ShouldNotContain("planted-");
     }
 

@@ -76,7 +76,7 @@ internal sealed class WrappedProgram(RunningInstallation installation, WrapFixtu
                     from part in (string[])["", "/steps", "/events"]
                     select $"executions/{run["session_id"]}{part}";
         var seen = new List<string>();
-        foreach (var path in paths.Append($"executions?ticket_id={Ticket}"))
+        foreach (var path in paths.Append($"executions?ticket_id={Ticket}").Append("approvals?state=all"))
         {
             using var response = await viewer.GetAsync(new Uri($"/api/v1/{path}", UriKind.Relative));
             seen.Add(await response.Content.ReadAsStringAsync());

@@ -77,6 +77,7 @@ internal sealed class UnnumberedPreviewReader(DatabaseExecutor database)
                 EndedAt = new(reader.GetDateTime(3)),
                 Output = text,
                 IsPreview = true,
+                IsPrivate = payloads.Any(PrivateOutput.IsInPayload),
                 HasMore = !isWhole,
             }));
         }

@@ -41,7 +41,7 @@ internal sealed record SerializedSessionEvent(long Id, byte[] Utf8, bool IsFinal
             stored.CreatedAt,
             GetEventKind(stored.EventType))
         {
-            IsPrivate = stored.EventType == EventTypes.StepOutput && PrivateOutput.IsInPayload(stored.Payload),
+            IsPrivate = stored.EventType is EventTypes.StepOutput or EventTypes.InspectionOutput && PrivateOutput.IsInPayload(stored.Payload),
         };
         if (buffer.Capacity > 1 << 20)
             _buffer = null;
@@ -54,8 +54,10 @@ internal sealed record SerializedSessionEvent(long Id, byte[] Utf8, bool IsFinal
         if (!IsPrivate) return this;
         var envelope = JsonNode.Parse(Utf8)!;
         var payload = envelope["payload"]!;
-        var isFirst = (long)payload["offset"]! == 0 && (string?)payload["chunk_type"] != "status";
-        payload["chunk_type"] = "status";
+        var isInspection = (string?)envelope["event"] == EventTypes.InspectionOutput;
+        var isFirst = isInspection || ((long)payload["offset"]! == 0 && (string?)payload["chunk_type"] != "status");
+        if (!isInspection)
+            payload["chunk_type"] = "status";
         payload["data"] = isFirst ? PrivateOutput.Notice + "\n" : "";
         return this with { Utf8 = Encoding.UTF8.GetBytes(envelope.ToJsonString()) };
     }

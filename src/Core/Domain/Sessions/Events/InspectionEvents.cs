@@ -50,6 +50,10 @@ internal sealed record InspectionOutput : SessionEvent
     /// <summary>A request that the inspection sent to the step's cluster, as a read or a dry run.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public KubernetesRequestRecord? Request { get; init; }
+
+    /// <summary>True if the text can show piped or uploaded data. Callers who may not read private output get a notice instead.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPrivate { get; init; }
 }
 
 /// <summary>Recorded when an inspection ends.</summary>

@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Kubernetes;
+using Cavra.Actors.Policy.Plans.Privacy;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
@@ -105,9 +106,14 @@ internal sealed class OutputRecorder(SessionTurn turn)
             Host = frame.Host,
             Hosts = frame.Hosts,
             Request = frame.KubernetesRequest,
+            IsPrivate = frame.Data.Length > 0 && HasPrivateInspection(turn.Session.Plan, frame.StepNumber),
         });
         return turn.ToAcceptedDecision(frame.StreamSeq);
     }
+
+    /// <summary>For other steps with private output, the host decides whether their files are private.</summary>
+    private static bool HasPrivateInspection(SessionPlan plan, int number) =>
+        plan.Steps[number - 1].HasPrivateOutput && plan.Steps.Any(PrivacyPlanner.ReceivesData);
 
     private SessionDecision HandleKubernetesRequest(StepOutputFrame frame)
     {
