@@ -44,6 +44,7 @@ internal sealed class SqlCall(CallContext context, InventoryDatabase database, C
             Then = steps.Count > 1 ? [.. steps.Skip(1).Select(CreateFollowUp)] : null,
             Timeout = isQuery ? ReadTimeout : null,
             Diff = true,
+            Wrapped = true,
             Private = script.HasReadFile ? true : null,
         };
         if (isExport)
