@@ -98,6 +98,34 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             page.Append($"| `{route}` | {ShortenSummary(summary)} | {FormatAllowedRoles(access)} |\n");
         page.Append("""
 
+            ## Run lists
+
+            With several filters or a text search, `GET /api/v1/executions` searches the 50,000 newest runs that match one filter. A page can
+            therefore be short or empty, so continue until there is no `next_cursor`.
+
+            `text` searches the ticket, runbook, requester, reason, commands, step names and targets, and the files and tables that a run changed.
+            It does not search output or secrets.
+
+            ### Outcomes
+
+            A run's `recap.outcome` describes its changes, which `state` does not. An undone run, for example, still has the state `completed`.
+            Reads have no outcome, and neither do runs whose changes all failed or never started.
+
+            | Outcome | Meaning |
+            |---|---|
+            | `applied` | The run made all of its changes. |
+            | `partly_applied` | The run failed, stopped or skipped a change. The changes that it made remain. |
+            | `undone`, `partly_undone` | Another run undid all or some of them. |
+            | `rejected` | An approver rejected the run before it changed anything. |
+            | `recovered`, `still_failing` | After a rollback, the failed check passed or failed again. |
+            | `rolled_back` | The changes were rolled back, and no check was repeated. |
+
+            ### Large runs
+
+            The full form of a run on many hosts can take megabytes. With `view=brief`, a run has a `summary` of its steps and hosts. Beyond 200
+            steps, or 500 hosts summed over its steps, the brief form lists only the most relevant ones, and `summary.complete` is `false`. To get
+            the rest, page through `/steps`, `/hosts` and `/steps/{step}/hosts` under `/api/v1/executions/{id}`.
+
             ## Live events
 
             The WebSocket endpoint `/ws/executions/{id}` streams a run's [events](events.md), one per text message. To resume after a disconnect,

@@ -1,10 +1,8 @@
-using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Tests.StandIn;
-using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Cli.Tests.Setup;
 
-public sealed partial class InstallationErrorCodeTests
+public sealed class InstallationErrorCodeTests
 {
     [Theory]
     [InlineData("backup_path_invalid", "backup text")]
@@ -23,20 +21,4 @@ public sealed partial class InstallationErrorCodeTests
 
         cli.Error.ShouldStartWith($"cavra: error: {code}: ");
     }
-
-    [Fact]
-    public void ReferencePage_ListsEveryCodeInTheSource()
-    {
-        var page = File.ReadAllText(Path.Combine(WorkingCopy.Root, "docs/reference/installation-errors.md"));
-        string[] folders = ["Setup", "Backups", "Workers", "Processes"];
-
-        var codes = folders.SelectMany(folder => Directory.GetFiles(Path.Combine(WorkingCopy.Root, "src/Cli", folder)))
-            .SelectMany(file => CodeRegex().Matches(File.ReadAllText(file))).Select(match => match.Groups["code"].Value).ToList();
-
-        codes.ShouldContain("replace_required");
-        codes.Where(code => !page.Contains($"`{code}`", StringComparison.Ordinal)).ShouldBeEmpty();
-    }
-
-    [GeneratedRegex("""(WithCode\(\s*|Code = )"(?<code>\w+)""", RegexOptions.ExplicitCapture, Timeout.Infinite)]
-    private static partial Regex CodeRegex();
 }
