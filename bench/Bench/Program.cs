@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cavra.Actors.Bench.Features;
 using Cavra.Actors.Bench.Report;
 using Cavra.Actors.Bench.Scenarios;
 using Cavra.Actors.Runbooks.Reading;
@@ -16,14 +17,13 @@ IScenario[] peers = [new PeerComparisonScenario()];
 IScenario[] optional =
 [
     new FleetComparisonScenario(), new TenantGrainsScenario(), new ClusterThroughputScenario(), new SiloFailoverScenario(),
-    new StreamFailoverScenario(), new ServerRestartScenario(), new LargeHistoryScenario(), new PolicyTrialScenario(), new CliLatencyScenario(),
-    new TeamAccessScenario(), new FileUploadScenario(), new RunSearchScenario(), new ComposePreviewScenario(), new KubernetesPreviewScenario(),
-    new IdleUsageScenario(), new KubernetesProxyScenario(), new RepeatedCommandScenario(), new WrapScenario(),
-    new PlaybookScenario(), new SqlQueryScenario(), new CloudReadScenario(),
-    new QueueScenario(), new LoopScenario(), new SqlExportScenario(), new ProtectedEditScenario(),
+    new StreamFailoverScenario(), new ServerRestartScenario(), new LargeHistoryScenario(), new PolicyTrialScenario(),
+    new TeamAccessScenario(), new RunSearchScenario(), new ComposePreviewScenario(), new KubernetesPreviewScenario(),
+    new IdleUsageScenario(), new KubernetesProxyScenario(), new PlaybookScenario(), new QueueScenario(), new LoopScenario(),
+    new ProtectedEditScenario(),
 ];
 
-var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(optional).Select(s => s.Name));
+var scenarioNames = string.Join(", ", defaults.Concat(peers).Concat(optional).Select(s => s.Name).Append(FeatureScenario.ScenarioName));
 var only = new Option<string[]>("--only") { Description = "scenarios to run: " + scenarioNames, AllowMultipleArgumentsPerToken = true };
 var json = new Option<string?>("--json") { Description = "also write the numbers to this file" };
 var seconds = new Option<double>("--seconds") { Description = "length of one measured run", DefaultValueFactory = _ => 5 };
@@ -39,7 +39,7 @@ var beside = new Option<string?>("--beside")
 };
 var package = new Option<string?>("--package")
 {
-    Description = "release archive (.tar.gz), or the folder that it was unpacked to, for quiet, rest and --beside (default: build one), and fleet",
+    Description = "release archive (.tar.gz), or the folder that it was unpacked to, for quiet, rest and --beside (default: build one), and for features and fleet",
 };
 var idle = new Option<string?>("--idle") { Description = "measure quiet again after this idle time, such as 10m, and report idle CPU" };
 var root = new RootCommand("Measures this build on this machine, as ratios against a peer or a limit in the same run.")
@@ -53,6 +53,8 @@ var root = new RootCommand("Measures this build on this machine, as ratios again
     package,
     idle,
 };
+foreach (var option in FeatureOptions.All)
+    root.Add(option);
 root.SetAction(
     async (arguments, cancellation) =>
     {
@@ -70,6 +72,20 @@ root.SetAction(
             return 2;
         }
 
+        var features = FeatureOptions.Read(arguments);
+        if (features.Validate() is { } problem)
+        {
+            await Console.Error.WriteLineAsync($"bench: {problem}");
+            return 2;
+        }
+
+        if (arguments.GetValue(FeatureOptions.List))
+        {
+            foreach (var row in features.Rows)
+                Console.WriteLine(row.Name);
+            return 0;
+        }
+
         var context = new BenchContext
         {
             Duration = soakDuration > TimeSpan.Zero ? soakDuration : TimeSpan.FromSeconds(arguments.GetValue(seconds)),
@@ -77,8 +93,10 @@ root.SetAction(
             IdleDuration = idleDuration,
         };
         var names = arguments.GetValue(only) ?? [];
+        if (features.Patterns.Length > 0)
+            names = [.. names, FeatureScenario.ScenarioName];
         IScenario[] available =
-            names.Length > 0 ? [.. defaults, .. peers, .. optional]
+            names.Length > 0 ? [.. defaults, .. peers, .. optional, new FeatureScenario(features)]
             : arguments.GetValue(withPeers) ? [.. defaults, .. peers]
             : defaults;
         if (soakDuration > TimeSpan.Zero)

@@ -10,12 +10,13 @@ internal static class BenchReportWriter
 
     internal static void PrintTable(IEnumerable<Measurement> measurements)
     {
-        var table = new Table().AddColumns("scenario", "measured", "value", "unit", "aim", "");
+        var table = new Table().AddColumns("scenario", "measured", "value", "unit", "aim", "", "detail");
         table.Columns[2].RightAligned();
         foreach (var m in measurements)
         {
             var mark = m.Met switch { true => "[green]met[/]", false => "[red]missed[/]", null => "" };
-            table.AddRow(Markup.Escape(m.Scenario), Markup.Escape(m.Name), m.Value.ToString("#,0.##"), m.Unit, Markup.Escape(m.Aim ?? ""), mark);
+            var value = m.Value?.ToString("#,0.##") ?? "";
+            table.AddRow(Markup.Escape(m.Scenario), Markup.Escape(m.Name), value, m.Unit, Markup.Escape(m.Aim ?? ""), mark, Markup.Escape(m.Detail ?? ""));
         }
 
         if (Console.IsOutputRedirected)

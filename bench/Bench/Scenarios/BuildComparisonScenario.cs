@@ -27,7 +27,7 @@ internal sealed class BuildComparisonScenario(string checkout) : IScenario
     {
         var programs = FindPrograms(checkout);
         if (BenchPrerequisites.MissingForSshHosts is null)
-            context.AddMeasurement(Name, "upload: this over the other", await FileUploadScenario.CompareAsync(programs, cancellationToken), "x");
+            context.AddMeasurement(Name, "upload: this over the other", await UploadComparer.CompareAsync(programs, cancellationToken), "x");
         await CompareSessionThroughputAsync(context, programs, cancellationToken);
         await CompareLiveEventsAsync(context, programs, cancellationToken);
     }

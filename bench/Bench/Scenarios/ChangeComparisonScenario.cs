@@ -11,7 +11,7 @@ internal sealed class ChangeComparisonScenario(string checkout) : IScenario
 {
     private const int Rounds = 16;
     private const int RequestsPerRound = 10;
-    private const string Host = RepeatedCommandScenario.HostName;
+    private const string Host = BenchCommands.HostName;
     private static readonly string[] Hosts = [Host];
 
     public string Name => "changes";

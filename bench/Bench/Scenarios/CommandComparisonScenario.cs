@@ -26,11 +26,11 @@ internal sealed class CommandComparisonScenario(string otherPackage) : IScenario
     {
         var otherPrograms = await PackagedPrograms.UnpackAsync(otherPackage, cancellationToken, "bench-other-package");
         var programs = await PackagedPrograms.UnpackAsync(context.Package, cancellationToken);
-        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions(RepeatedCommandScenario.HostName));
+        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions(BenchCommands.HostName));
         await using var other = await BenchInstallation.StartAsync(noop: false, programs: otherPrograms, samples: false);
         await using var current = await BenchInstallation.StartAsync(noop: false, programs: programs, samples: false);
         ComparedRelease[] sides = [new(other, PackagedPrograms.GetCliPath(otherPrograms)), new(current, PackagedPrograms.GetCliPath(programs))];
-        foreach (var side in sides) await RepeatedCommandScenario.AddHostAsync(side.Cli, side.Installation, hosts, cancellationToken);
+        foreach (var side in sides) await BenchCommands.AddHostAsync(side.Cli, side.Installation, hosts, cancellationToken);
         for (var n = 0; n < StartCount; n++)
             foreach (var side in sides) await side.MeasureFirstAsync(cancellationToken);
 
@@ -86,9 +86,9 @@ internal sealed class CommandComparisonScenario(string otherPackage) : IScenario
         internal async Task<double> RunReadAsync(CancellationToken cancellationToken)
         {
             var word = $"read-{++_commandCount}";
-            var command = RepeatedCommandScenario.CreateCliStartInfo(
-                cli, installation, "operator", "do", "--hosts", RepeatedCommandScenario.HostName, "--", "basename", word);
-            var (output, _, exit) = await RepeatedCommandScenario.RunProgramAsync(command, cancellationToken);
+            var command = BenchCommands.CreateCliStartInfo(
+                cli, installation, "operator", "do", "--hosts", BenchCommands.HostName, "--", "basename", word);
+            var (output, _, exit) = await BenchCommands.RunProgramAsync(command, cancellationToken);
             return output == word + "\n" ? exit.TotalMilliseconds : throw new InvalidOperationException($"{cli} printed '{output}' instead of '{word}'");
         }
 

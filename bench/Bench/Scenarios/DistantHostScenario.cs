@@ -75,7 +75,7 @@ internal sealed class DistantHostScenario : IScenario
         await File.WriteAllTextAsync(Path.Combine(data, "known"), $"[127.0.0.1]:{port} {hosts[Host].HostKey}\n", cancellationToken);
         string[] ssh = ["-F", "none", "-i", hosts.KeyFile, "-oUserKnownHostsFile=known", "-S", "shared", "-p", $"{port}", "deploy@127.0.0.1"];
         await SetupProgramRunner.RunAsync(data, "sh", ["-c", "ssh -M -oControlPersist=30 \"$@\" true >/dev/null 2>&1", "sh", .. ssh]);
-        var start = new ProcessStartInfo(await CliLatencyScenario.GetPackagedCliAsync(cancellationToken), ["shell", Host, "--ticket", "FAR-1"])
+        var start = new ProcessStartInfo(await PackagedPrograms.BuildCliAsync(cancellationToken), ["shell", Host, "--ticket", "FAR-1"])
         {
             UseShellExecute = false,
             RedirectStandardInput = true,

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Bench.Scenarios;
 internal sealed class FleetScenario : IScenario
 {
     private const int DefaultHostCount = 1000;
-    private const double MaxRatio = 1.35;
+    private const double MaxRatio = 1.2;
 
     public string Name => "fleet";
 

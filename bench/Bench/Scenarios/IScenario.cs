@@ -43,6 +43,8 @@ internal sealed class BenchContext
         Console.Error.WriteLine($"bench: {scenario}: {name} = {value:#,0.##} {unit}");
     }
 
+    internal void AddMeasurements(IEnumerable<Measurement> measurements) => _results.AddRange(measurements);
+
     /// <summary>Returns a value measured earlier in this benchmark run, or null if that scenario did not run.</summary>
     internal double? FindValue(string scenario, string name) => _results.FirstOrDefault(m => m.Scenario == scenario && m.Name == name)?.Value;
 }

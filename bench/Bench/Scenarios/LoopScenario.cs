@@ -69,17 +69,17 @@ internal sealed class LoopScenario : IScenario
 
     private async Task CompareWithSshAsync(BenchContext context, RunningInstallation installation, CancellationToken cancellationToken)
     {
-        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions(RepeatedCommandScenario.HostName));
-        var program = await CliLatencyScenario.GetPackagedCliAsync(cancellationToken);
-        await RepeatedCommandScenario.AddHostAsync(program, installation, hosts, cancellationToken);
-        var ssh = RepeatedCommandScenario.CreateCommands(program, installation, hosts).Ssh;
+        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions(BenchCommands.HostName));
+        var program = await PackagedPrograms.BuildCliAsync(cancellationToken);
+        await BenchCommands.AddHostAsync(program, installation, hosts, cancellationToken);
+        var ssh = BenchCommands.CreateCommands(program, installation, hosts).Ssh;
         var ratios = new List<double>();
         for (var round = 0; round < RunRounds; round++)
         {
-            var loop = await MeasureRunAsync(installation, RunRounds + round, HostItems, cancellationToken, RepeatedCommandScenario.HostName);
+            var loop = await MeasureRunAsync(installation, RunRounds + round, HostItems, cancellationToken, BenchCommands.HostName);
             var clock = Stopwatch.StartNew();
             for (var item = 0; item < HostItems; item++)
-                await RepeatedCommandScenario.RunProgramAsync(ssh, cancellationToken);
+                await BenchCommands.RunProgramAsync(ssh, cancellationToken);
             ratios.Add(loop / clock.Elapsed.TotalMilliseconds);
         }
 

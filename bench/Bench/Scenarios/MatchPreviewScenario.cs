@@ -15,7 +15,7 @@ internal sealed class MatchPreviewScenario : IScenario
     private const int Iterations = 5;
     private const int Growth = 10;
     private const double MaxSshCalls = 5;
-    private const string Host = RepeatedCommandScenario.HostName;
+    private const string Host = BenchCommands.HostName;
 
     public string Name => "matches";
 
@@ -71,7 +71,7 @@ internal sealed class MatchPreviewScenario : IScenario
         {
             var plain = await MeasureRequestAsync(client, null, cancellationToken);
             added.Add([await MeasureRequestAsync(client, count, cancellationToken) - plain]);
-            var call = await RepeatedCommandScenario.RunProgramAsync(new("ssh", ["-F", hosts.SshConfigPath, Host, "true"]), cancellationToken);
+            var call = await BenchCommands.RunProgramAsync(new("ssh", ["-F", hosts.SshConfigPath, Host, "true"]), cancellationToken);
             ssh.Add([call.Exit.TotalMilliseconds]);
         }
 

@@ -35,6 +35,15 @@ internal static class PackagedPrograms
                 : $"--package {package} is neither a release archive nor the folder that one was unpacked to");
     }
 
+    /// <summary>Builds only the packaged CLI and returns its path. If <c>CAVRA_BENCH_CLI</c> is set, returns that path instead.</summary>
+    internal static async Task<string> BuildCliAsync(CancellationToken cancellationToken)
+    {
+        if (Environment.GetEnvironmentVariable("CAVRA_BENCH_CLI") is { Length: > 0 } prebuilt) return prebuilt;
+        var folder = Path.Combine(WorkingCopy.Root, "artifacts", "client");
+        await BenchCommands.RunProgramAsync(new(Path.Combine(WorkingCopy.Root, "deploy", "packages", "client"), [folder]), cancellationToken);
+        return Path.Combine(folder, "cavra");
+    }
+
     internal static bool IsPackage(string path) => File.Exists(path) || File.Exists(GetCliPath(path));
 
     internal static string GetCliPath(string folder) => Path.Combine(folder, "lib", "cavra");

@@ -11,7 +11,7 @@ internal sealed class QueueScenario : IScenario
     private const int Rounds = 12;
     private const int Lines = 20;
     private const double MaxRatio = 2;
-    private const string Host = RepeatedCommandScenario.HostName;
+    private const string Host = BenchCommands.HostName;
 
     public string Name => "queue";
 
@@ -24,7 +24,7 @@ internal sealed class QueueScenario : IScenario
         await BenchInstallation.WaitForWorkersAsync(installation, 1);
         await MatchPreviewScenario.AddHostAsync(installation, hosts, cancellationToken);
         var program = Path.Combine(RunningCluster.BinariesRoot, "Cli/release/Cavra.Actors.Cli");
-        var startInfo = RepeatedCommandScenario.CreateCliStartInfo(program, installation, "operator", "shell", Host);
+        var startInfo = BenchCommands.CreateCliStartInfo(program, installation, "operator", "shell", Host);
         startInfo.RedirectStandardInput = true;
         startInfo.RedirectStandardError = true;
         using var shell = Process.Start(startInfo)!;

@@ -7,12 +7,13 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// The <c>quiet</c> scenario: runs the workloads of <c>do</c> and <c>playbook</c> on packaged programs without a warm-up, right after a start
+/// The <c>quiet</c> scenario: runs <c>cavra do</c> and the <c>playbook</c> workload on packaged programs without a warm-up, right after a start
 /// and, with <c>--idle</c>, after a pause. Each workload has its own installation, so that neither warms up the server for the other.
 /// </summary>
 internal sealed class QuietServerScenario : IScenario
 {
     private const int RepeatCount = 10;
+    private const double MaxFirstCommandRatio = 3;
     private const int PlaybookRounds = 5;
     private const string RunbookName = "small";
 
@@ -37,9 +38,9 @@ internal sealed class QuietServerScenario : IScenario
             await ComparePlaybooksAsync(context, "after a start", playbooks, playbookHosts, folder, cancellationToken);
             PlaybookScenario.EnsureTasksRan(playbookHosts, 1 + (2 * PlaybookRounds));
 
-            await using var commandHosts = await SshHostFixture.StartAsync(new SshHostOptions(RepeatedCommandScenario.HostName));
+            await using var commandHosts = await SshHostFixture.StartAsync(new SshHostOptions(BenchCommands.HostName));
             await using var commands = await BenchInstallation.StartAsync(noop: false, programs: programs, samples: false);
-            await RepeatedCommandScenario.AddHostAsync(cli, commands, commandHosts, cancellationToken);
+            await BenchCommands.AddHostAsync(cli, commands, commandHosts, cancellationToken);
             await RestartAsync(commands, cancellationToken);
             await CompareCommandsAsync(context, "after a start", commands, commandHosts, cli, cancellationToken);
             if (context.IdleDuration <= TimeSpan.Zero) return;
@@ -74,17 +75,17 @@ internal sealed class QuietServerScenario : IScenario
     private async Task CompareCommandsAsync(
         BenchContext context, string moment, RunningInstallation installation, SshHostFixture hosts, string cli, CancellationToken cancellationToken)
     {
-        var (cavra, ssh) = RepeatedCommandScenario.CreateCommands(cli, installation, hosts);
+        var (cavra, ssh) = BenchCommands.CreateCommands(cli, installation, hosts);
         var atStart = CpuTime.FromInstallation(installation);
-        var (first, _) = await RepeatedCommandScenario.CompareAsync(cavra, ssh, 1, cancellationToken);
-        var (afterFirst, logins) = (CpuTime.FromInstallation(installation), await RepeatedCommandScenario.CountLoginsAsync(hosts, cancellationToken));
-        var (repeated, fresh) = await RepeatedCommandScenario.CompareAsync(cavra, ssh, RepeatCount, cancellationToken);
+        var (first, _) = await BenchCommands.CompareAsync(cavra, ssh, 1, cancellationToken);
+        var (afterFirst, logins) = (CpuTime.FromInstallation(installation), await BenchCommands.CountLoginsAsync(hosts, cancellationToken));
+        var (repeated, fresh) = await BenchCommands.CompareAsync(cavra, ssh, RepeatCount, cancellationToken);
         var used = CpuTime.FromInstallation(installation) - afterFirst;
-        logins = await RepeatedCommandScenario.CountLoginsAsync(hosts, cancellationToken) - logins - RepeatCount;
+        logins = await BenchCommands.CountLoginsAsync(hosts, cancellationToken) - logins - RepeatCount;
 
         var (cavraMs, sshMs) = (repeated.Exit.GetPercentile(50), fresh.Exit.GetPercentile(50));
         context.AddMeasurement(Name, $"{moment}: fresh ssh, median", sshMs, "ms");
-        context.AddMeasurement(Name, $"{moment}: first cavra do, time over fresh ssh", first.Exit.GetPercentile(50) / sshMs, "x");
+        RecordRatio(context, $"{moment}: first cavra do, time over fresh ssh", first.Exit.GetPercentile(50) / sshMs, MaxFirstCommandRatio);
         RecordCpuTime(context, $"{moment}: first cavra do", afterFirst - atStart, 1);
         context.AddMeasurement(Name, $"{moment}: repeated cavra do, median of the next {RepeatCount}", cavraMs, "ms");
         context.AddMeasurement(Name, $"{moment}: repeated cavra do, time over fresh ssh", cavraMs / sshMs, "x");

@@ -46,6 +46,7 @@ internal sealed class UnixSocketTcpProxy : IDisposable
     private async Task ForwardConnectionAsync(Socket client)
     {
         _sockets.Add(client);
+        client.NoDelay = true;
         using var server = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await server.ConnectAsync(new UnixDomainSocketEndPoint(_socketPath));
         await using var serverStream = new NetworkStream(server);

@@ -5,46 +5,11 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.Bench.Scenarios;
 
-/// <summary>
-/// The <c>do</c> scenario: repeats <c>cavra do</c> with the packaged CLI on a warmed-up server, alternating with a fresh
-/// <c>ssh host command</c>. Both are timed from the start of the client process.
-/// Set <c>CAVRA_BENCH_CLI</c> to the path of a packaged CLI to skip building one.
-/// </summary>
-internal sealed class RepeatedCommandScenario : IScenario
+/// <summary>Adds a host to an installation, and runs and times the CLI and <c>ssh</c> for the scenarios that use it.</summary>
+internal static class BenchCommands
 {
-    private const int Iterations = 30;
     internal const string HostName = "web-1";
     private const string CredentialName = "cred-bench-ssh";
-
-    public string Name => "do";
-
-    public string? MissingPrerequisite => BenchPrerequisites.MissingForSshHosts;
-
-    public async Task RunAsync(BenchContext context, CancellationToken cancellationToken)
-    {
-        var program = await CliLatencyScenario.GetPackagedCliAsync(cancellationToken);
-        await using var hosts = await SshHostFixture.StartAsync(new SshHostOptions(HostName));
-        await using var installation = await BenchInstallation.StartAsync(noop: false, samples: false);
-        await BenchInstallation.WaitForWorkersAsync(installation, 1);
-        await AddHostAsync(program, installation, hosts, cancellationToken);
-
-        var (cavra, ssh) = CreateCommands(program, installation, hosts);
-        // Just-in-time compilation dominates a new server's first commands, so warm it up as the other scenarios do.
-        var commandCount = Iterations;
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < context.WarmUpDuration; commandCount++)
-            await RunProgramAsync(cavra, cancellationToken);
-        var (cavraTimes, sshTimes) = await CompareAsync(cavra, ssh, Iterations, cancellationToken);
-
-        var ratio = cavraTimes.Exit.GetPercentile(50) / sshTimes.Exit.GetPercentile(50);
-        foreach (var (label, times) in new[] { ("repeated cavra do", cavraTimes), ("fresh ssh", sshTimes) })
-        {
-            context.AddMeasurement(Name, $"{label}, median to first output", times.FirstByte.GetPercentile(50), "ms");
-            context.AddMeasurement(Name, $"{label}, median to exit", times.Exit.GetPercentile(50), "ms");
-        }
-
-        context.AddMeasurement(Name, $"logins for {commandCount} commands", await CountLoginsAsync(hosts, cancellationToken) - Iterations, "");
-        context.AddMeasurement(Name, "repeated cavra do, time over fresh ssh", ratio, "x");
-    }
 
     internal static (ProcessStartInfo Cavra, ProcessStartInfo Ssh) CreateCommands(
         string program, RunningInstallation installation, SshHostFixture hosts) =>
