@@ -8,6 +8,9 @@ namespace Cavra.Actors.Bench.Features;
 /// <param name="Sizes">The small size, and the large one if the job has any. Without a plain tool, the large one is ten times the small one.</param>
 internal sealed record Feature(string Name, LabTarget Target, string Unit, params int[] Sizes)
 {
+    /// <summary>What the job needs besides its target and this machine lacks, or null.</summary>
+    internal string? MissingPrerequisite { get; init; }
+
     /// <summary>Writes the input. Each round gets another one, so that no cache has seen it.</summary>
     internal Action<SeededInput> Generate { get; init; } = _ => { };
 

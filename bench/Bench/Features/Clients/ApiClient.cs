@@ -45,7 +45,19 @@ internal sealed class ApiClient(FeatureWorkspace workspace, Func<ApiClient, Canc
     }
 
     /// <summary>Calls an MCP tool, and returns its whole result.</summary>
-    internal async Task<string> CallToolAsync(string tool, JsonObject arguments, CancellationToken cancellationToken)
+    internal async Task<string> CallToolAsync(string tool, JsonObject arguments, CancellationToken cancellationToken) =>
+        (await RequestToolAsync(tool, arguments, cancellationToken)).ToJsonString();
+
+    internal async Task<string> RunWithToolsAsync(JsonObject arguments, CancellationToken cancellationToken)
+    {
+        var started = await RequestToolAsync("start_run", arguments, cancellationToken);
+        var wait = new JsonObject { ["run"] = (long)started["structuredContent"]!["run"]!, ["wait_seconds"] = 50 };
+        return await CallToolAsync("get_run", wait, cancellationToken);
+    }
+
+    private static string Shorten(string text) => text[..Math.Min(text.Length, MaxQuotedLength)];
+
+    private async Task<JsonNode> RequestToolAsync(string tool, JsonObject arguments, CancellationToken cancellationToken)
     {
         var request = new JsonObject
         {
@@ -57,10 +69,8 @@ internal sealed class ApiClient(FeatureWorkspace workspace, Func<ApiClient, Canc
         var text = await RequestAsync("/mcp", request, cancellationToken);
         // The response is JSON, or one server-sent event that contains it.
         var result = JsonNode.Parse(text[text.IndexOf('{', StringComparison.Ordinal)..])!["result"];
-        return result is null || (bool?)result["isError"] == true ? throw new InvalidOperationException($"{tool}: {Shorten(text)}") : text;
+        return result is null || (bool?)result["isError"] == true ? throw new InvalidOperationException($"{tool}: {Shorten(text)}") : result;
     }
-
-    private static string Shorten(string text) => text[..Math.Min(text.Length, MaxQuotedLength)];
 
     private async Task<string> FollowAsync(string runPath, CancellationToken cancellationToken)
     {

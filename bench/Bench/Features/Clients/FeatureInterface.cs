@@ -50,6 +50,10 @@ internal static class Via
     internal static FeatureInterface Mcp(string tool, Func<FeatureWorkspace, JsonObject> createArguments) =>
         Create("mcp", workspace => new ApiClient(workspace, (api, token) => api.CallToolAsync(tool, createArguments(workspace), token)));
 
+    /// <summary>Starts a runbook, which takes a second call to wait for its result.</summary>
+    internal static FeatureInterface McpRun(Func<FeatureWorkspace, JsonObject> createArguments) =>
+        Create("mcp", workspace => new ApiClient(workspace, (api, token) => api.RunWithToolsAsync(createArguments(workspace), token)));
+
     internal static FeatureInterface McpRead(string field, string name) => Mcp("read_command", workspace => CreateCommand(workspace, field, name));
 
     internal static FeatureInterface McpChange(string field, string name) => Mcp("run_commands", workspace => new()

@@ -23,9 +23,9 @@ internal static class LabPrerequisites
         {
             LabTarget.Host => BenchPrerequisites.MissingForSshHosts,
             LabTarget.MariaDb when TestPrograms.Find("mariadbd") is null => "MariaDB",
-            LabTarget.Cloud => CloudTools.Missing,
+            LabTarget.Cloud when CloudTools.Missing is { } missing => missing,
             LabTarget.Kubernetes when KubernetesPrograms.Folder is null => "Kubernetes, which ./cavra test --slow installs",
-            _ => null,
+            _ => row.Feature.MissingPrerequisite,
         };
     }
 }

@@ -94,15 +94,14 @@ internal sealed class LabTargetStarter : IAsyncDisposable
         _servers.Push(server);
         await server.InitializeAsync();
         _mariaDbProxy = new(server.SocketPath);
-        lab.Variables["MYSQL_HOST"] = "127.0.0.1";
-        lab.Variables["MYSQL_TCP_PORT"] = $"{_mariaDbProxy.Port}";
+        lab.Variables["MARIADB_PORT"] = $"{_mariaDbProxy.Port}";
         lab.Keys["MYSQL_PWD"] = Guid.NewGuid().ToString("N");
         lab.Keys["MARIADB_SOCKET"] = server.SocketPath;
         return $"""
             mariadb_admin <<<"CREATE USER reader IDENTIFIED BY '$MYSQL_PWD', writer IDENTIFIED BY '$MYSQL_PWD'"
             mariadb_admin -e 'GRANT SELECT, SHOW VIEW, TRIGGER ON shop.* TO reader; GRANT SELECT, INSERT, UPDATE, DELETE ON shop.* TO writer'
             printf %s "$MYSQL_PWD" >password
-            as_admin cavra db add mariadb --url "mysql://127.0.0.1:$MYSQL_TCP_PORT/shop" {DatabaseOptions}
+            as_admin cavra db add mariadb --url "mysql://127.0.0.1:$MARIADB_PORT/shop" {DatabaseOptions}
             """;
     }
 
@@ -120,12 +119,14 @@ internal sealed class LabTargetStarter : IAsyncDisposable
             lab.Variables[name] = login[name]!;
         foreach (var name in (string[])["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"])
             lab.Keys[name] = login[name]!;
+        lab.Keys["PROVIDERS"] = Path.GetFullPath($"{minio.CreateCommand("tofu").FileName}/../../../aws-provider/plugins");
         lab.Keys["MC_HOST_minio"] = $"http://{login["AWS_ACCESS_KEY_ID"]}:{login["AWS_SECRET_ACCESS_KEY"]}@{new Uri(minio.Url).Authority}";
         return $"""
             printf %s '{CloudServer.ReadKey}' >read.key
             printf %s '{CloudServer.WriteKey}' >write.key
             as_admin cavra cloud add aws-prod --provider aws --env prod --program aws --program tofu --memory-gib 4 \
-              --var "AWS_ENDPOINT_URL=$AWS_ENDPOINT_URL" --var "AWS_REGION=$AWS_REGION" --read-key-file read.key --write-key-file write.key
+              --var "AWS_ENDPOINT_URL=$AWS_ENDPOINT_URL" --var "AWS_REGION=$AWS_REGION" --var XDG_DATA_DIRS=/usr/local/src \
+              --read-key-file read.key --write-key-file write.key
             """;
     }
 }

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Bench.Features.Lab;
 
-/// <summary>Inserts completed runs by SQL, with the plan of a real one. Their tickets are <c>INC-1</c> and so on.</summary>
+/// <summary>Inserts completed runs by SQL, with the plan of a real change. Their tickets are <c>INC-1</c> and so on.</summary>
 internal static class RunHistorySeeder
 {
     private const string InsertSql = """
@@ -18,13 +18,13 @@ internal static class RunHistorySeeder
             RETURNING session_id, tenant_id, created_at)
         INSERT INTO execution_steps (session_id, step_number, tenant_id, name, phase, sandbox_profile, blast_radius, approval_policy,
             command_payload, state, attempt, exit_code, execution_ms, started_at, completed_at)
-        SELECT session_id, 1, tenant_id, 'uname', 'main', 'dev-flex', 'low', 'none', '[]', 'succeeded', 1, 0, 10, created_at, created_at FROM made
+        SELECT session_id, 1, tenant_id, 'touch done', 'main', 'dev-flex', 'low', 'none', '[]', 'succeeded', 1, 0, 10, created_at, created_at FROM made
         """;
 
     /// <summary>Adds runs until there are as many as the workspace's size.</summary>
     internal static async Task GrowAsync(FeatureWorkspace workspace, CancellationToken cancellationToken)
     {
-        await workspace.RunAsync("sample run", "as_colleague cavra do --ticket HISTORY-1 --env dev -- uname", cancellationToken);
+        await workspace.RunAsync("sample run", "as_colleague cavra do --ticket HISTORY-1 --env dev -- touch done", cancellationToken);
         await using var database = NpgsqlDataSource.Create(BenchDatabase.BuildOwnerConnectionString(workspace.Lab.Installation.Dev.Database));
         await using var insert = database.CreateCommand(InsertSql);
         insert.Parameters.Add(new() { Value = workspace.Size });

@@ -1,5 +1,6 @@
 using Cavra.Actors.Bench.Features.Clients;
 using Cavra.Actors.Bench.Features.Lab;
+using Cavra.Actors.Testing.Clouds;
 
 namespace Cavra.Actors.Bench.Features.Table;
 
@@ -33,13 +34,46 @@ internal static class CloudFeatures
         }
         """;
 
-    private const string ChildModule = """
+    private const string AwsProvider = """
+        provider "aws" {
+          s3_use_path_style           = true
+          skip_credentials_validation = true
+          skip_metadata_api_check     = true
+          skip_requesting_account_id  = true
+        }
+        """;
+
+    private const string AwsModule = """
+        variable "inputs" { type = map(string) }
+
+        resource "aws_s3_object" "item" {
+          for_each = var.inputs
+          bucket   = "bench"
+          key      = each.key
+          content  = each.value
+        }
+        """;
+
+    private const string BuiltInModule = """
         variable "inputs" { type = map(string) }
 
         resource "terraform_data" "item" {
           for_each = var.inputs
           input    = each.value
         }
+        """;
+
+    // With -plugin-dir, init asks no registry. OpenTofu follows a link only at the last level of that directory.
+    private const string InitializeState = """
+        mkdir mirror
+        for package in "$PROVIDERS"/registry.terraform.io/hashicorp/aws/*/*; do
+          [[ -d $package ]] || continue
+          link=mirror/registry.opentofu.org/${package#*/registry.terraform.io/}
+          mkdir -p "${link%/*}"; ln -s "$package" "$link"
+        done
+        mirror=$PWD/mirror; cd infra/envs/prod
+        tofu init -plugin-dir "$mirror"; rm .terraform/plugin_path
+        tofu apply -auto-approve -var 'inputs={}'
         """;
 
     private static readonly Feature List = new("cloud-list", LabTarget.Cloud, "objects", 1, 1_000)
@@ -60,7 +94,6 @@ internal static class CloudFeatures
         MaxRatios = [1.3, 1.3],
     };
 
-    // Each round's file stays among the tenant's folders, which can have 2 GiB in all.
     private static readonly Feature Upload = new("cloud-upload", LabTarget.Cloud, "kB", 100, 50_000)
     {
         Generate = input => input.WriteBytes(),
@@ -84,24 +117,33 @@ internal static class CloudFeatures
 
     private static readonly Feature Plan = new("tofu-plan", LabTarget.Cloud, "resources", 5, 500)
     {
-        Generate = WriteModules,
-        Setup = "cd infra/envs/prod; tofu init; tofu apply -auto-approve -var 'inputs={}'",
+        MissingPrerequisite = CloudTools.HasAwsProvider ? null : "the AWS provider, which CAVRA_NIGHTLY=1 ./cavra test --slow installs",
+        Generate = input => WriteModules(input, AwsProvider, AwsModule),
+        Setup = InitializeState,
         Plain = PlanCommand,
-        Interfaces = [Via.Wrap(PlanCommand, setup: "cd infra/envs/prod; tofu init")],
+        Interfaces = [Via.Wrap(PlanCommand)],
         Check = """has_tokens <out; grep "Plan: $N to add, 0 to change, 0 to destroy" out; ! grep 'existing will be created' out""",
         MaxRatios = [1.3, 1.3],
     };
 
+    // Without a provider, the plain plan is so short that the ratio shows Cavra's fixed cost.
+    private static readonly Feature BuiltInPlan = Plan with
+    {
+        Name = "tofu-builtin",
+        MissingPrerequisite = null,
+        Generate = input => WriteModules(input, provider: "", BuiltInModule),
+    };
+
     internal static Feature[] All =>
     [
-        List, Upload, Download, Plan, Upload.ForMemory("memory-cloud-upload", HostFeatures.MemoryKilobytes),
+        List, Upload, Download, Plan, BuiltInPlan, Upload.ForMemory("memory-cloud-upload", HostFeatures.MemoryKilobytes),
         Download.ForMemory("memory-cloud-download", HostFeatures.MemoryKilobytes),
     ];
 
-    private static void WriteModules(SeededInput input)
+    private static void WriteModules(SeededInput input, string provider, string module)
     {
-        input.WriteLines("infra/envs/prod/main.tf", [RootModule]);
-        input.WriteLines("infra/modules/items/main.tf", [ChildModule]);
+        input.WriteLines("infra/envs/prod/main.tf", [RootModule, provider]);
+        input.WriteLines("infra/modules/items/main.tf", [module]);
         var values = input.CreateItems().Select(item => $"  n{item.Id:000000} = \"{item.Token}\"");
         input.WriteLines("infra/envs/prod/prod.tfvars", ["inputs = {", .. values, "}"]);
     }

@@ -134,7 +134,7 @@ internal static class HostFeatures
         Reset = PlaceText,
         Plain = """for ((line = 1; line <= N; line++)); do ssh web-1 sed -n "${line}p" lines.txt; done""",
         Interfaces =
-            [Via.Cli("cavra run start rb-lines --watch"), Via.ApiRun("/api/v1/executions", CreateStart), Via.Mcp("start_run", CreateStart)],
+            [Via.Cli("cavra run start rb-lines --watch"), Via.ApiRun("/api/v1/executions", CreateStart), Via.McpRun(CreateStart)],
     };
 
     internal static Feature[] All =>

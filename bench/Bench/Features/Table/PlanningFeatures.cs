@@ -15,13 +15,13 @@ internal static class PlanningFeatures
         // A command can have 32,768 characters.
         CreatePreview("plan-script", LabTarget.Host, "lines", 80, "hosts", "web-1", input =>
             input.CreateItems().Select(item => $"echo {item.Token} >>/tmp/file-{item.Id}")),
-        // A runbook can have 256 KiB.
-        new("plan-runbook", LabTarget.Host, "steps", 10, 100)
+        // A runbook can have 256 KiB and 200 steps.
+        new("plan-runbook", LabTarget.Host, "steps", 20, 200)
         {
             Generate = input => input.WriteLines("rb-large.yaml",
             [
                 "title: Write notes", "hosts: web-1", "steps:",
-                .. input.CreateItems().Select(item => $"  - command: echo {item.Token} {input.CreateText(400)} >/tmp/file-{item.Id}"),
+                .. input.CreateItems().Select(item => $"  - command: echo {item.Token} {input.CreateText(200)} >/tmp/file-{item.Id}"),
             ]),
             Interfaces = [Via.Cli("cavra runbook validate rb-large.yaml; cavra run preview rb-large --verbose")],
             Reset = "as_admin cavra runbook apply rb-large.yaml",
@@ -32,7 +32,7 @@ internal static class PlanningFeatures
     // SQL can have 1 MiB and 1,000 statements.
     private static Feature[] ListSql(LabTarget target, string name) =>
     [
-        CreatePreview($"plan-{name}-insert", target, "rows", 1_000, "database", name, input =>
+        CreatePreview($"plan-{name}-insert", target, "rows", 950, "database", name, input =>
             [$"INSERT INTO items VALUES {string.Join(",\n", input.CreateItems().Select(item => $"({item.Id}, '{item.Token}', '{item.Text}', 1)"))};"]),
         CreatePreview($"plan-{name}-updates", target, "statements", 100, "database", name, input =>
             input.CreateItems().Select(item => $"UPDATE items SET name = '{item.Token}', note = '{input.CreateText(155)}' WHERE id = {item.Id};")),

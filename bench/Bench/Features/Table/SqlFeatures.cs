@@ -10,7 +10,8 @@ namespace Cavra.Actors.Bench.Features.Table;
 internal sealed class SqlFeatures(LabTarget target, string name, string client, string load)
 {
     private const string Psql = "psql -X -v ON_ERROR_STOP=1";
-    private const string MariaDb = "mariadb -u writer shop";
+    private const string MariaDbAddress = "-h 127.0.0.1 -P $MARIADB_PORT";
+    private const string MariaDb = $"mariadb {MariaDbAddress} -u writer shop";
     private const string ExportSql = """ "\copy items TO 'copy.csv' CSV" """;
     private const string ImportSql = """ "\copy items FROM 'rows.csv' CSV" """;
     private const string LoadDataSql = """ "LOAD DATA LOCAL INFILE 'rows.csv' INTO TABLE items FIELDS TERMINATED BY ','" """;
@@ -31,10 +32,10 @@ internal sealed class SqlFeatures(LabTarget target, string name, string client, 
                 postgres.CreateDump("pg_dump -U reader", "pg_dump"),
                 .. mariaDb.ListStatements(), mariaDb.CreateExport($"{MariaDb} -Ne 'SELECT * FROM items' >copy.csv", isWrapped: false),
                 mariaDb.CreateImport($"{MariaDb} --local-infile -e {LoadDataSql}", isWrapped: false),
-                mariaDb.CreateDump("mariadb-dump -u reader --single-transaction shop", "mariadb-dump"),
+                mariaDb.CreateDump($"mariadb-dump {MariaDbAddress} -u reader --single-transaction shop", "mariadb-dump"),
                 export.ForMemory("memory-export", MemoryRows),
-                CreateOversizedQuery("memory-rows", "SELECT repeat('x', 10000) FROM generate_series(1, $N / 10)"),
-                CreateOversizedQuery("memory-value", "SELECT repeat('x', $N * 1000)"),
+                CreateOversizedQuery("memory-rows", "SELECT repeat('x', 10000) FROM generate_series(1, greatest($N / 10, 2000))"),
+                CreateOversizedQuery("memory-value", "SELECT repeat('x', greatest($N, 1000) * 1000)"),
             ];
         }
     }
@@ -57,7 +58,7 @@ internal sealed class SqlFeatures(LabTarget target, string name, string client, 
         return items;
     }
 
-    /// <summary>A query whose result Cavra cuts off, which it must do without holding the rest.</summary>
+    /// <summary>A query whose result Cavra cuts off, which it must do without holding the rest. It stays too large at any scale.</summary>
     private static Feature CreateOversizedQuery(string job, string sql) => new(job, LabTarget.Postgres, "kB", 20_000, 200_000)
     {
         Interfaces = [Via.Cli($"""cavra sql postgres "{sql}" --csv 2>&1 >rows.csv || true""")],
