@@ -1,6 +1,7 @@
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Sessions;
@@ -47,8 +48,23 @@ internal sealed partial class ExecutionSession : ISessionViewer
     /// <summary>Lets the callers that wait for the end return, so that a deactivation need not wait for them. Safe on any thread.</summary>
     internal void ReleaseWaiters() => _endSignal?.TrySetResult();
 
-    // Lists show a new session as soon as it is committed, which can be before this grain gets the commit's result.
-    private async ValueTask<Session?> FindSessionAsync() => await GetLastKnownSessionAsync() ?? await _stored.ReadLatestAsync();
+    /// <summary>
+    /// Returns a state that includes every event that the caller may have read. Events and lists come from the store, which shows a commit
+    /// before this grain gets its result.
+    /// </summary>
+    private async ValueTask<Session?> FindSessionAsync()
+    {
+        var known = await GetLastKnownSessionAsync();
+        if (known is not null && !_stored.HasUnconfirmedCommit) return known;
+        try
+        {
+            return await _stored.ReadLatestAsync() ?? known;
+        }
+        catch (StoreUnavailableException) when (known is not null)
+        {
+            return _stored.Current;
+        }
+    }
 
     private ValueTask<T?> ReadOverviewAsync<T>(TenantId tenant, Func<SessionOverview, T?> select)
         where T : class => _overview?.ReadOverviewOrLoadSessionAsync(tenant, select) ?? default;

@@ -18,6 +18,12 @@ internal sealed partial class StoredSession
     /// <summary>The traceparents of the requests that voted on the open gate. They are lost on restart.</summary>
     private readonly HashSet<string> _voteTraceparents = new(StringComparer.Ordinal);
 
+    /// <summary>The last event that this activation has tried to store.</summary>
+    private long _attemptedSeq;
+
+    /// <summary>Whether the store may already show events of a commit that <see cref="Current"/> does not include.</summary>
+    public bool HasUnconfirmedCommit => _attemptedSeq > (Current?.LastSeq ?? 0);
+
     /// <summary>Records a vote's traceparent so that the approval's span can link to it.</summary>
     public void RecordVoteTrace(string? traceparent)
     {
@@ -41,6 +47,7 @@ internal sealed partial class StoredSession
             return AppendOutcome.Committed;
         }
 
+        _attemptedSeq = after.LastSeq;
         var before = Current;
         if (await TryEncryptAsync(after, events) is not var (encryptedEvents, plan) || !await TryUpdateGrantAsync(before, after, events))
         {

@@ -130,7 +130,11 @@ internal sealed partial class StoredSession(
     public async Task<Session?> ReadLatestAsync()
     {
         var known = Current;
-        if (await journal.GetLastSequenceAsync(context.Id) == (known?.LastSeq ?? 0)) return known;
+        var storedSeq = await journal.GetLastSequenceAsync(context.Id);
+        if (storedSeq == (known?.LastSeq ?? 0)) return known;
+
+        // The other turn has usually got its commit's result by now.
+        if (storedSeq == Current?.LastSeq) return Current;
         return await journal.LoadHistoryAsync(context.Id) is { } history ? SessionHistoryFold.ReplayEvents(history) : null;
     }
 

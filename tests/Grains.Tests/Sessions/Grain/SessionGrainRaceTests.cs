@@ -30,6 +30,23 @@ public class SessionGrainRaceTests
     }
 
     [Fact]
+    public async Task GetView_EndStoredButNotYetConfirmed_ShowsTheEnd()
+    {
+        await using var host = await StartAsync();
+        var command = await host.RunToFirstCommandAsync(Steps(1));
+        SessionView? view = null;
+        host.Journal.AfterAppend = async () =>
+        {
+            host.Journal.AfterAppend = null;
+            view = await host.Session.GetViewAsync();
+        };
+
+        await host.ReportFramesAsync(CreateResultFrame(command));
+
+        view.ShouldNotBeNull().State.ShouldBe(SessionState.Completed);
+    }
+
+    [Fact]
     public async Task A08_Cancel_RacesStepResult_WritesExactlyOneTerminalEvent()
     {
         var (cancelled, completed) = (0, 0);
