@@ -101,7 +101,7 @@ public sealed class SessionEstimateTests
     }
 
     [Fact]
-    public void LaterStepIsRefused_EndsTheRun_SoThatNoRetrySkipsTheFirst()
+    public void LaterStepIsRefusedBeforeAnyChange_EndsTheRun()
     {
         var plan = Plan(Step(1, AsChange), Step(2, step => AsChange(step) with { OnFailure = OnFailure.Pause })).WithGatesAt(1);
         plan = plan with { Gates = [plan.Gates[0] with { StepNumbers = [1, 2] }] };
@@ -113,6 +113,35 @@ public sealed class SessionEstimateTests
         scenario.ReportFrame(result with { Findings = new() { Refusal = "forbidden" } });
 
         scenario.State.ShouldBe(SessionState.Failed);
+    }
+
+    [Theory]
+    [InlineData(DirectiveKind.Retry, "run step 3 again, after step 2", new[] { 2, 3 })]
+    [InlineData(DirectiveKind.Resume, "continue with step 2, skipping step 3", new[] { 2 })]
+    public void LaterStepIsRefusedAfterAChange_ContinuingRunsTheStepsBeforeIt(DirectiveKind directive, string effect, int[] remaining)
+    {
+        var plan = Plan(Step(1, AsChange), Step(2, AsChange), Step(3, step => AsChange(step) with { OnFailure = OnFailure.Pause }));
+        plan = plan.WithSharedGate(2, 2, 3);
+        var estimate = new PreviewEstimate { StepNumber = 3, Inspection = new() { Command = plan.Steps[2].Command } };
+        var scenario = new SessionScenario(plan, create: false) { CanEstimate = true };
+        scenario.ExecuteCommand(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = plan, Estimates = [estimate] });
+        scenario.AssignWorker().ReportFrame(scenario.CreateResult());
+        var refused = scenario.CreateResult(StepOutcome.Failed, null, StepReason.ExpectationFailed);
+        scenario.ReportFrame(refused with { Findings = new() { Refusal = "forbidden" } });
+        DirectiveRules.GetAvailableDirectives(scenario.Current).Single(view => view.Directive == directive).Effect.ShouldStartWith(effect);
+
+        scenario.ExecuteCommand(new GiveDirective(directive, "the role has the permission now") { Actor = Operator });
+        if (scenario.Current.Run is { IsInspection: true }) scenario.ReportFrame(scenario.CreateResult());
+
+        scenario.Current.OpenApproval!.Request.StepNumbers.ShouldBe(remaining);
+        scenario.CastVote(true);
+        foreach (var number in remaining)
+        {
+            scenario.Current.RunningStep.ShouldBe(number);
+            scenario.ReportFrame(scenario.CreateResult());
+        }
+
+        scenario.State.ShouldBe(SessionState.Completed);
     }
 
     private static SessionScenario Start(bool canEstimate = true)

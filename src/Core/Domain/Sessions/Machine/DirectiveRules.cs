@@ -19,6 +19,8 @@ internal static class DirectiveRules
         ImmutableArray<int> rollbackSteps = isManualRollback ? [] : RollbackStepSelector.SelectAllSteps(session);
 
         var retry = retrySteps.IsEmpty ? null : new DirectiveView(DirectiveKind.Retry, prefix + DescribeRetry(session, retrySteps), retrySteps);
+        if (retry is not null && FindStepBeforeRefusal(session) is { } pending)
+            retry = retry with { Effect = $"{retry.Effect}, after {session.Labels.Mention(pending)} and any other pending steps before it" };
         if (retrySteps is [var only] && HealthRules.NeedsDecision(session, only))
         {
             var effect = $"check the health of {session.Labels.Mention(only)} again, and continue if it passes";
@@ -68,7 +70,8 @@ internal static class DirectiveRules
         var next = (session with { Cursor = GetResumeCursor(session) }).GetNextStepNumber();
         if (CleanupRules.ListReversed(session).Any())
             prefix += "without the preparation that the cleanup removed, ";
-        var skippedSteps = retrySteps.RemoveAll(number => number >= next || session.Steps[number - 1].State == StepState.Succeeded);
+        var firstKept = (session with { Cursor = GetCursorAfterSkipping(session) }).GetNextStepNumber();
+        var skippedSteps = retrySteps.RemoveAll(number => number >= firstKept || session.Steps[number - 1].State == StepState.Succeeded);
         var action = next > session.Steps.Length
             ? "finish the run"
             : $"continue with {session.Labels.Mention(next)}{FormatRemainingHosts(session, next)}";
@@ -100,7 +103,21 @@ internal static class DirectiveRules
     }
 
     /// <summary>Returns the step number from which a resumed session searches for its next step.</summary>
-    public static int GetResumeCursor(Session session) => (GetCurrentStep(session), LoopSchedule.FindLoop(session, session.Cursor)) switch
+    public static int GetResumeCursor(Session session) => FindStepBeforeRefusal(session) ?? GetCursorAfterSkipping(session);
+
+    /// <summary>
+    /// Returns the first step that has yet to run before the current one, if that was refused. An inspection can refuse a step before its turn.
+    /// </summary>
+    public static int? FindStepBeforeRefusal(Session session)
+    {
+        if (GetCurrentStep(session) is not { State: StepState.Failed, Outcome: StepOutcome.NotRun })
+            return null;
+        var refused = LoopSchedule.FindLoop(session, session.Cursor)?.First ?? session.Cursor;
+        return session.Steps.Take(refused - 1).FirstOrDefault(step => step.IsAhead)?.Number;
+    }
+
+    /// <summary>Returns the current step if it is still to run, and otherwise the step after it or after its loop.</summary>
+    public static int GetCursorAfterSkipping(Session session) => (GetCurrentStep(session), LoopSchedule.FindLoop(session, session.Cursor)) switch
     {
         (null or { IsAhead: true }, _) or ({ State: StepState.Skipped }, not null) => session.Cursor,
         (_, var loop) => (loop?.Last ?? session.Cursor) + 1,

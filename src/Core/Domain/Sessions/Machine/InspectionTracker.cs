@@ -100,9 +100,9 @@ internal sealed class InspectionTracker(SessionTurn turn)
         var step = turn.Session.Plan.Steps[frame.StepNumber - 1];
         if (!isRefusal)
             return CheckRequiredUndo(step);
-        var losesEarlierSteps = turn.Session.Plan.RunbookId != AdHocCommand.RunbookId && HasEarlierSteps(step);
+        var isRefusedEarly = turn.Session.Plan.RunbookId != AdHocCommand.RunbookId && HasEarlierSteps(step);
         FailInspectedStep(step, frame.Reason!.Value, frame.Detail);
-        return losesEarlierSteps ? EndIfUnchanged(step) : turn.Failures.ApplyPolicy(step, SessionReason.StepFailed);
+        return isRefusedEarly ? EndIfUnchanged(step) : turn.Failures.ApplyPolicy(step, SessionReason.StepFailed);
     }
 
     private Continuation CheckRequiredUndo(PlannedStep step)
@@ -115,7 +115,7 @@ internal sealed class InspectionTracker(SessionTurn turn)
         return EndIfUnchanged(step);
     }
 
-    /// <summary>Returns whether steps have yet to run before this one. A run that pauses at it would continue without them.</summary>
+    /// <summary>Returns whether steps have yet to run before this one.</summary>
     private bool HasEarlierSteps(PlannedStep step) => turn.Session.GetNextStepNumber() < step.Number;
 
     private Continuation EndIfUnchanged(PlannedStep refused)

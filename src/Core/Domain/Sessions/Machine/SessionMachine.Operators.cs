@@ -79,7 +79,7 @@ internal static partial class SessionMachine
             default:
                 turn.EmitEvent(new SessionDirective { Directive = "resume", Reason = command.Reason, Owner = command.Actor.Owner });
                 turn.Cleanups.ResetFinishedEarly();
-                if (DirectiveRules.GetResumeCursor(session) > session.Cursor && LoopSchedule.FindLoop(session, session.Cursor) is not null)
+                if (DirectiveRules.GetCursorAfterSkipping(session) > session.Cursor && LoopSchedule.FindLoop(session, session.Cursor) is not null)
                     turn.Loops.EndSteps(session.Cursor);
                 return ResumeAtStep(turn, DirectiveRules.GetResumeCursor(session), command.Reason);
         }
@@ -91,6 +91,7 @@ internal static partial class SessionMachine
         if (retrySteps.IsEmpty)
             return SessionTurn.CreateRefusal(ApiError.NothingToRetry,
                 "there is no failed, rejected or rolled-back step to retry; resume the run to continue");
+        var pending = DirectiveRules.FindStepBeforeRefusal(turn.Session);
         turn.EmitEvent(new SessionDirective { Directive = "retry", Reason = command.Reason, Owner = command.Actor.Owner });
         HashSet<int> reversed = [.. CleanupRules.ListReversed(turn.Session), .. LoopRetryRules.ListRestarted(turn.Session)];
         turn.Cleanups.ResetFinishedEarly();
@@ -109,7 +110,7 @@ internal static partial class SessionMachine
             });
         }
 
-        return ResumeAtStep(turn, turn.Session.Cursor, command.Reason);
+        return ResumeAtStep(turn, Math.Min(turn.Session.Cursor, pending ?? int.MaxValue), command.Reason);
     }
 
     private static SessionDecision ResumeAtStep(SessionTurn turn, int nextStep, string reason)
