@@ -29,7 +29,7 @@ internal static class SchedulePlanValidator
 
     private static void AddValidationErrors(Refusal refusal, FieldErrors errors)
     {
-        errors.Cause = refusal.Cause;
+        errors.Cause ??= refusal.Cause;
         if (refusal.Errors.IsEmpty) errors.Fail(GetFieldForErrorCode(refusal.Code), refusal.Detail);
         foreach (var (field, messages) in refusal.Errors)
         {

@@ -12,6 +12,12 @@ public class FieldErrors : IEnumerable<ValidationResult>
 
     public bool HasErrors => _messages.Count > 0;
 
+    /// <summary>
+    /// Whether a field that the request can have is missing or invalid. A rule that combines several fields waits for valid ones, but an
+    /// unknown field does not affect it.
+    /// </summary>
+    public bool HasInvalidFields { get; private set; }
+
     /// <summary>The cause to report with the errors.</summary>
     public RefusalCause? Cause { get; set; }
 
@@ -21,9 +27,12 @@ public class FieldErrors : IEnumerable<ValidationResult>
     /// <summary>Reports an invalid field by its name in the request.</summary>
     public void Fail(string field, string message)
     {
-        if (!_messages.TryGetValue(field, out var messages)) _messages[field] = messages = [];
-        messages.Add(message);
+        HasInvalidFields = true;
+        Add(field, message);
     }
+
+    /// <summary>Reports a field that the request cannot have.</summary>
+    public void FailUnknown(string field, string message) => Add(field, message);
 
     public bool Contains(string field) => _messages.ContainsKey(field);
 
@@ -44,4 +53,10 @@ public class FieldErrors : IEnumerable<ValidationResult>
         _messages.SelectMany(entry => entry.Value.Select(message => new ValidationResult(message, [entry.Key]))).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    private void Add(string field, string message)
+    {
+        if (!_messages.TryGetValue(field, out var messages)) _messages[field] = messages = [];
+        messages.Add(message);
+    }
 }

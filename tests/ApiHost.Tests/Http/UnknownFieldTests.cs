@@ -54,6 +54,18 @@ public sealed class UnknownFieldTests(ApiFixture fixture)
         (await fixture.CreateTenant().Operator.PostRawAsync(path, body)).ShouldHaveFieldError(field)["errors"].GetProperty(
             field)[0].GetString()!.ShouldEndWith(hint);
 
+    [Theory]
+    [InlineData("POST", "policy/suggest", """ "runbook_id":"rb-a","command":"ls","environment":"dev" """, "runbook_id")]
+    [InlineData("PUT", "hooks/alerts", """ "kind":"generic","rules":[] """, "rules")]
+    public async Task RequestBody_UnknownFieldAndBrokenRule_ListsBoth(string method, string path, string fields, string invalidField)
+    {
+        using var body = new StringContent("{" + fields + ""","no_such_field":1}""", Encoding.UTF8, "application/json");
+
+        var response = await fixture.CreateTenant().Admin.SendAsync(new HttpMethod(method), "/api/v1/" + path, body);
+
+        response["errors"].EnumerateObject().Select(error => error.Name).ShouldBe(["no_such_field", invalidField]);
+    }
+
     [Fact]
     public async Task DeliverHealthAlert_MisspelledField_Returns400WithSuggestion()
     {

@@ -19,7 +19,7 @@ internal sealed class PolicySuggestionEndpoints(PolicySuggestionService suggesti
         PolicySuggestionRequest request, RequestErrors errors, ApiCaller caller, CancellationToken token)
     {
         request.CheckEnvironment(errors);
-        if (!errors.HasErrors) request.CheckSubject(errors);
+        if (!errors.HasInvalidFields) request.CheckSubject(errors);
         if (errors.HasErrors) return errors.ToRefusal();
         return ApiResults.From(await suggestions.SuggestAsync(request.ToSubject(caller.Actor), token));
     }

@@ -85,7 +85,10 @@ internal sealed class RequestChecker(HttpContext context, FieldErrors errors)
     private string ReportUnknownField(string name, IReadOnlyList<RequestField> fields, string prefix)
     {
         var path = prefix + name[..Math.Min(name.Length, MaxReportedNameLength)];
-        errors.Fail(path, SpellingSuggester.FormatUnknownFieldError(name, fields.Select(field => field.Name)));
+        var message = SpellingSuggester.FormatUnknownFieldError(name, fields.Select(field => field.Name));
+        // An unknown field of a nested object makes the field that holds the object invalid.
+        if (prefix.Length == 0) errors.FailUnknown(path, message);
+        else errors.Fail(path, message);
         return path;
     }
 
