@@ -69,8 +69,9 @@ public sealed partial class ApiReplayTests
         if (LongPollPattern().IsMatch(request.Target))
             return false;
 
-        // The servers must contact no other address, so these routes get only requests that they refuse.
-        if (request.Method == "GET" || !OutboundRoutePattern().IsMatch(request.Target))
+        // The servers must contact no other address and execute no step, so these routes get only requests that they refuse.
+        var isRestricted = OutboundRoutePattern().IsMatch(request.Target) || BackoutRoutePattern().IsMatch(request.Target);
+        if (request.Method == "GET" || !isRestricted)
             return true;
         return request.Variant?.StartsWith("no_such_field=", StringComparison.Ordinal) == true;
     }
@@ -80,4 +81,8 @@ public sealed partial class ApiReplayTests
 
     [GeneratedRegex("^/api/v1/(sources|notification-channels|demo|hosts/[^/]+/scan)", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
     private static partial Regex OutboundRoutePattern();
+
+    /// <summary>These routes move runs to the server's built-in worker, after which a response depends on how far a run has come.</summary>
+    [GeneratedRegex("^/api/v1/(admin/backout|feature-flags/worker_orchestration)", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
+    private static partial Regex BackoutRoutePattern();
 }
