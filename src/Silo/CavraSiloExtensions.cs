@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.Operations;
@@ -26,6 +27,7 @@ using Cavra.Actors.Silo.Accounts;
 using Cavra.Actors.Silo.Approvals;
 using Cavra.Actors.Silo.Assurance;
 using Cavra.Actors.Silo.ChangeRecords;
+using Cavra.Actors.Silo.Credentials;
 using Cavra.Actors.Silo.Demo;
 using Cavra.Actors.Silo.Evidence;
 using Cavra.Actors.Silo.Hooks;
@@ -45,6 +47,7 @@ using Cavra.Actors.Silo.Subjects;
 using Cavra.Actors.Storage;
 using Cavra.Actors.Storage.Accounts;
 using Cavra.Actors.Storage.BreakGlass;
+using Cavra.Actors.Storage.Copying;
 using Cavra.Actors.Storage.Operations;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Targets;
@@ -113,7 +116,7 @@ public static class CavraSiloExtensions
         services.AddStandingApprovals(settings).AddSingleton<StoredScriptReader>().AddTransient<SessionStarter>();
         // A cluster client leaves recovery, host imports and notifications to the silos.
         if (settings.Cluster.Role == ClusterRole.Client) return services;
-        services.AddHostedService<StartupRecoveryService>();
+        services.AddHostedService<StartupRecoveryService>().AddHostedService<OldFileEncryptionService>();
         return services.AddHostImports(settings).AddNotificationSender(settings.Notifications);
     }
 
@@ -238,8 +241,10 @@ public static class CavraSiloExtensions
 
     private static void AddFileStores(this IServiceCollection services)
     {
-        services.AddStore(s => s.InputFiles);
-        services.AddStore(s => s.KeptFiles);
+        services.AddSingleton<IChunkCipher, ChunkCipher>().AddSingleton<StepFileReader>();
+        services.AddSingleton(s => ActivatorUtilities.CreateInstance<StoredFiles>(s, s.GetRequiredService<SiloStorage>().Storage));
+        services.AddSingleton(s => s.GetRequiredService<StoredFiles>().Inputs);
+        services.AddSingleton(s => s.GetRequiredService<StoredFiles>().Artifacts);
         services.AddStore(s => s.SavedObjects);
         services.AddStore(s => s.CopyChunks);
         services.AddStore(s => s.Disk);

@@ -98,11 +98,6 @@ internal sealed class InProcessOrchestratorClient(
     }
 
     /// <inheritdoc/>
-    public async Task<byte[]> DownloadInputFileAsync(SessionId session, string sha256, CancellationToken cancellationToken) =>
-        await CallOrchestratorAsync(() => files.LoadInputFileAsync(client, session, sha256, cancellationToken))
-        ?? throw new OrchestratorClientException(ApiError.NotFound, "the file was not found in this run");
-
-    /// <inheritdoc/>
     public async Task<KeptFileRoom> GetArtifactQuotaAsync(SessionId session, CancellationToken cancellationToken)
     {
         var (bytes, limit, refusal) = await CallOrchestratorAsync(() => files.GetAvailableArtifactSpaceAsync(client, session, cancellationToken));

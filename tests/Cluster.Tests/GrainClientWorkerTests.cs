@@ -92,7 +92,7 @@ public sealed class GrainClientWorkerTests(GatewayClusterFixture gateway) : ICla
         [
             () => server.RegisterWorkerAsync(Registration with { MaxConcurrency = 0 }, default),
             () => server.SendHeartbeatAsync(new() { CurrentLoad = -1 }, default),
-            () => server.DownloadInputFileAsync(new(1), "../key", default),
+            () => server.AccessSavedObjectAsync(new(Kubernetes.SavedObjectAction.LoadChunk, new(1), 1, 0, []), default),
             () => server.UploadArtifactChunkAsync(new(1), new(new string('a', 64), 1, -1, default), default),
             () => server.LeaseCredentialsAsync(new() { SessionId = new(1), AssignmentId = new("a"), StepNumber = 0, Attempt = 1 }, default),
         ];

@@ -28,7 +28,7 @@ internal sealed class SavedObjectEndpoints(SavedObjectService savedObjects)
             .WithSummary("Delete the saved copy of a Kubernetes object that has been restored or was never changed")
             .WithResponseExample("{}");
         group.MapGet("/copy-chunks", CreateHandler(SavedObjectAction.LoadChunk))
-            .WithSummary("Get a chunk of the file that a step uploads")
+            .WithSummary("Get a chunk of a step's upload, folder, input file or piped input")
             .ProducesContent(MediaTypeNames.Application.Octet)
             .ProducesErrors(ApiError.NoSuchFile, ApiError.DigestMismatch);
 

@@ -4,7 +4,6 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Documents;
 using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Rules;
-using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -18,7 +17,7 @@ namespace Cavra.Actors.Application.Copying;
 public sealed record CommandDocument(int StepNumber, string Name, string? Text, string? Note);
 
 /// <summary>Reads the piped text and the named documents of typed commands. They are read on request, so no event or message has them.</summary>
-public sealed class CommandDocumentReader(FileCopyService copies, IInputFileStore files, PolicyDataProvider policy, RedactionRules redaction)
+public sealed class CommandDocumentReader(FileCopyService copies, StepFileReader files, PolicyDataProvider policy, RedactionRules redaction)
 {
     private const int MaxDocuments = 20;
     private const int MaxNamedPaths = 2000;
@@ -98,8 +97,10 @@ public sealed class CommandDocumentReader(FileCopyService copies, IInputFileStor
     private async Task<List<CommandDocument>> ReadFolderAsync(SessionView run, StepView step, InputFile file, CancellationToken cancellationToken)
     {
         // The request already has a warning about a large folder.
-        if (file.Size > InputFile.MaxBytes || await files.LoadContentAsync(run.TenantId, file.Sha256, cancellationToken) is not { } archive)
+        if (file.Size > InputFile.MaxBytes)
             return [];
+        if (await files.LoadAsync(run.TenantId, run.RequestedBy, file, cancellationToken) is not { } archive)
+            return [new(step.StepNumber, file.Name, null, MissingNote)];
         var folder = new FolderContent(archive);
         string[] commands = [step.Command.ToString(), step.Rollback?.Command?.ToString() ?? ""];
         var scripts = folder.ListScriptPaths(commands);

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Application.Registries;
-using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;
@@ -14,12 +13,13 @@ namespace Cavra.Actors.Application.Copying;
 /// Passes files between requesters and workers through the database, so that any server can handle any chunk. Both ends check the hash, so the
 /// server computes one only for content that it reads itself.
 /// </summary>
-public sealed class FileCopyService(ICopyChunkStore store, IDatabaseDisk disk, SealedValueService values, IAuditLog audit, TimeProvider time)
+public sealed class FileCopyService(
+    ICopyChunkStore store, IDatabaseDisk disk, IChunkCipher cipher, StepFileReader files, IAuditLog audit, TimeProvider time)
 {
     private static readonly Refusal Lost =
         Refusal.Create(ApiError.NoSuchFile, "The server has lost a part of the file, as after a crash or failover of its database. Try again.");
 
-    private readonly EncryptedChunkStore _chunks = new(store, disk, values);
+    private readonly EncryptedChunkStore _chunks = new(store, disk, cipher);
 
     /// <param name="offset">How many bytes of the stored chunk to keep before the content.</param>
     public async Task<Refusal?> SaveUploadAsync(
@@ -117,14 +117,15 @@ public sealed class FileCopyService(ICopyChunkStore store, IDatabaseDisk disk, S
         return (null, Lost);
     }
 
-    /// <summary>Serves a step's standard input to the worker to which the run is assigned.</summary>
-    internal async Task<(SavedObject? Found, Refusal? Refusal)> LoadInputChunkAsync(
+    /// <summary>Serves a step's folder, input files and standard input to the worker to which the run is assigned.</summary>
+    internal async Task<(SavedObject? Found, Refusal? Refusal)> LoadStepFileChunkAsync(
         SessionView run, SavedObjectRequest request, CancellationToken cancellationToken)
     {
-        if (run.Steps.FirstOrDefault(each => each.StepNumber == request.StepNumber) is not { } step || PipedInput.Find(step.Files) is not { } input)
-            return (null, Refusal.Create(ApiError.StaleAssignment, $"Step {request.StepNumber} has no standard input."));
-        var number = (int)(request.Position % SavedObject.PositionsPerAttempt) - PipedInput.ChunkOffset;
-        var chunk = await _chunks.LoadAsync(GetUploadId(run.TenantId, run.RequestedBy, input.Id), number, cancellationToken);
+        var (index, number) = StepFileChunk.FromStepNumber((int)(request.Position % SavedObject.PositionsPerAttempt));
+        var step = run.Steps.FirstOrDefault(each => each.StepNumber == request.StepNumber);
+        if (step is not { Files.IsDefault: false } || index >= step.Files.Length)
+            return (null, Refusal.Create(ApiError.StaleAssignment, $"Step {request.StepNumber} has no such file."));
+        var chunk = await files.LoadChunkAsync(run.TenantId, run.RequestedBy, step.Files[index], number, cancellationToken);
         return (chunk.Item is null ? null : new(request.Position, chunk.Item), chunk.Refusal);
     }
 
@@ -132,6 +133,7 @@ public sealed class FileCopyService(ICopyChunkStore store, IDatabaseDisk disk, S
     {
         if (command.Copy?.Upload is { } file) yield return (file.Id, file.Size);
         if (command.Files is { } files) yield return (files.Id, files.Size);
+        if (command.Folder is { UploadId: { } archive } folder) yield return (archive, folder.Size);
         if (command.Secrets is { } secrets) yield return (secrets.Id, secrets.Size);
         if (command.Input is { } input) yield return (input.Id, input.Size);
     }
@@ -151,7 +153,7 @@ public sealed class FileCopyService(ICopyChunkStore store, IDatabaseDisk disk, S
         return actor.Subject == run.RequestedBy ? null : Refusal.Create(ApiError.Forbidden, "Only the requester can fetch a download.");
     }
 
-    private static StoredCopyId GetUploadId(TenantId tenant, string owner, string id) => new(tenant, owner, $"upload-{id}");
+    private static StoredCopyId GetUploadId(TenantId tenant, string owner, string id) => EncryptedChunkStore.GetUploadId(tenant, owner, id);
 
     private static StoredCopyId GetDownloadId(SessionView run) =>
         new(run.TenantId, run.RequestedBy, FormattableString.Invariant($"download-{run.SessionId}-{FindDownload(run)!.Attempt}"));

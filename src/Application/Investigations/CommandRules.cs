@@ -3,6 +3,7 @@ using Cavra.Actors.Application.Validation;
 using Cavra.Actors.Hosts.FileEdits;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.AdHoc;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
@@ -37,6 +38,8 @@ public static class CommandRules
             errors.Fail(command.Files is null ? "default_namespace" : "files", "is only for a command in a cluster");
         if (command is { Copy.IsFolder: true } and not { Folder: not null, Rollback: null })
             errors.Fail("download", "needs 'folder' for this path, and cannot be combined with 'rollback'");
+        if (command is { Folder.UploadId: not null, Rollback: not (null or AutomaticRollback.Keyword) })
+            errors.Fail("rollback", "cannot be a command with 'folder.id', because the upload can expire before the rollback runs");
         var isPlain = command is { Text: not "", Database: null, Cwd: null, Shell: null, Copy: null or { IsFolder: true }, Files: null };
         if (command.Folder is not null && !isPlain)
             errors.Fail("folder", "needs 'command', and cannot be combined with 'database', 'cwd', 'shell', 'files' or a copy");

@@ -54,19 +54,15 @@ public sealed class FolderIndexLoader(IInputFileStore files, PolicyDataProvider 
 
     private async Task<FolderIndex?> ReadAsync(TenantId tenant, string digest, CancellationToken cancellationToken)
     {
-        // A runbook's own text can state any size, so the stored size tells whether the content is a list of parts.
+        // A runbook's own text can state any size, so use the stored one.
         var sizes = await files.RetainAndGetSizesAsync(tenant, [digest], cancellationToken);
-        if (!sizes.TryGetValue(digest, out var size) || await files.LoadContentAsync(tenant, digest, cancellationToken) is not { } content)
+        if (!sizes.TryGetValue(digest, out var size))
             return null;
 
-        await using Stream archive = size <= InputFile.MaxBytes
-            ? new MemoryStream(content)
-            : new FolderPartStream(ListParts(content), (part, token) => files.LoadContentAsync(tenant, part, token));
+        await using var archive = new StoredArchiveStream(files, tenant, digest, size);
         var folder = await FolderIndexReader.ReadAsync(archive, cancellationToken);
         if (_cache.Count >= MaxCachedFolders || _cache.Values.Sum(cached => cached.Size) + folder.Size > MaxCachedBytes)
             _cache.Clear();
         return _cache[(tenant, digest)] = folder;
     }
-
-    private static string[] ListParts(byte[] list) => Encoding.ASCII.GetString(list).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 }

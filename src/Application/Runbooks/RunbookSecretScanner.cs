@@ -3,7 +3,6 @@ using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
 
 namespace Cavra.Actors.Application.Runbooks;
@@ -35,10 +34,7 @@ public sealed class RunbookSecretScanner(IInputFileStore files)
         // Saving reports a folder that was not uploaded.
         if (!(await files.RetainAndGetSizesAsync(tenant, [digest], cancellationToken)).TryGetValue(digest, out var size))
             return [];
-        string[] parts = size <= InputFile.MaxBytes
-            ? [digest]
-            : Encoding.UTF8.GetString(await files.LoadContentAsync(tenant, digest, cancellationToken) ?? []).Split('\n');
-        await using var archive = new StoredArchiveStream(parts, (part, token) => files.LoadContentAsync(tenant, part, token));
+        await using var archive = new StoredArchiveStream(files, tenant, digest, size);
         return await _folderScanner.FindSecretsAsync(archive, cancellationToken);
     }
 }

@@ -1,9 +1,13 @@
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+
 namespace Cavra.Actors.Application.Runbooks;
 
-/// <summary>Reads the parts of a stored archive in order, with one of them in memory at a time.</summary>
-internal sealed class StoredArchiveStream(IEnumerable<string> digests, Func<string, CancellationToken, Task<byte[]?>> loadPart) : Stream
+/// <summary>Reads a stored archive, with one chunk in memory at a time.</summary>
+internal sealed class StoredArchiveStream(IInputFileStore files, TenantId tenant, string sha256, long size) : Stream
 {
-    private readonly Queue<string> _digests = new(digests);
+    private long _loadedBytes;
+    private int _lastNumber;
     private ReadOnlyMemory<byte> _unread;
 
     public override bool CanRead => true;
@@ -22,8 +26,13 @@ internal sealed class StoredArchiveStream(IEnumerable<string> digests, Func<stri
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        while (_unread.IsEmpty && _digests.TryDequeue(out var digest))
-            _unread = await loadPart(digest, cancellationToken);
+        if (_unread.IsEmpty && _loadedBytes < size)
+        {
+            _unread = await files.LoadChunkAsync(tenant, sha256, ++_lastNumber, cancellationToken)
+                ?? throw new EndOfStreamException($"A part of the archive {sha256} is missing.");
+            _loadedBytes += _unread.Length;
+        }
+
         var count = Math.Min(buffer.Length, _unread.Length);
         _unread[..count].CopyTo(buffer);
         _unread = _unread[count..];
@@ -33,7 +42,8 @@ internal sealed class StoredArchiveStream(IEnumerable<string> digests, Func<stri
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+    // An archive reader takes some exceptions for a damaged archive, and would then skip the rest.
+    public override int Read(byte[] buffer, int offset, int count) => throw new InvalidOperationException("Only asynchronous reads are possible.");
 
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
@@ -41,5 +51,7 @@ internal sealed class StoredArchiveStream(IEnumerable<string> digests, Func<stri
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    public override void Flush() => throw new NotSupportedException();
+    public override void Flush()
+    {
+    }
 }

@@ -71,7 +71,7 @@ public sealed class SessionStarter(
     {
         var request = startRequest.Request;
         var tenant = request.Actor.Tenant;
-        var storedScripts = scripts is null ? default : await scripts.ReadAsync(tenant, planned.Plan!, cancellationToken);
+        var storedScripts = scripts is null ? default : await scripts.ReadAsync(request.Actor, planned.Plan!, cancellationToken);
         var (reservationId, budgetRefusal) = await accounts.ReserveStartBudgetAsync(request.Actor, planned.Plan!);
         if (budgetRefusal is not null) return new() { Refusal = budgetRefusal };
         var id = await ids.GetNextIdAsync(cancellationToken);

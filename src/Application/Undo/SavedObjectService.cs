@@ -29,8 +29,8 @@ public sealed class SavedObjectService(
         var view = await grains.GetGrain<IExecutionSession>(request.Session.Value).GetViewAsync();
         if (view is null || view.WorkerId != worker)
             return (null, Refusal.Create(ApiError.NotFound, "The run is not assigned to this worker."));
-        if (request.Action == SavedObjectAction.LoadChunk && request.Position % SavedObject.PositionsPerAttempt > PipedInput.ChunkOffset)
-            return await copies.LoadInputChunkAsync(view, request, cancellationToken);
+        if (request.Action == SavedObjectAction.LoadChunk && request.Position % SavedObject.PositionsPerAttempt > StepFileChunk.Offset)
+            return await copies.LoadStepFileChunkAsync(view, request, cancellationToken);
         if (request.Action is SavedObjectAction.LoadChunk or SavedObjectAction.SaveChunk)
         {
             var isDiff = request.Position % SavedObject.PositionsPerAttempt >= MatchPage.FirstDiffChunk;

@@ -12,16 +12,22 @@ public sealed class SessionFileTransferService(
     private const string NotAssignedMessage = "The run is not assigned to this worker, or none of its steps has artifacts.";
 
     /// <summary>
-    /// Returns the content of an input file or of one of its parts. Returns null if the session is not assigned to this worker or has no
-    /// such file.
+    /// Returns the content of an input file or of one of its parts. For a file in parts, returns their digests, one per line. Returns null
+    /// if the session is not assigned to this worker or has no such file. Standard workers read these files as chunks instead.
     /// </summary>
     public async Task<byte[]?> LoadInputFileAsync(WorkerGrainClient client, SessionId session, string digest, CancellationToken cancellationToken)
     {
         if (await client.FindInputFilesAsync(session) is not var (tenant, files)) return null;
-        var digests = files.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
-        return digests.Contains(digest)
-            ? await inputFiles.LoadContentAsync(tenant, digest, cancellationToken)
-            : await inputFiles.LoadPartAsync(tenant, digests, digest, cancellationToken);
+        foreach (var file in files.Where(file => file.FindUploadId() is null).DistinctBy(file => file.Sha256))
+        {
+            var parts = await inputFiles.ListPartsAsync(tenant, file.Sha256, cancellationToken);
+            if (file.Sha256 == digest && parts.Length > 0)
+                return Encoding.ASCII.GetBytes(string.Join('\n', parts));
+            if (file.Sha256 == digest || parts.Contains(digest, StringComparer.Ordinal))
+                return await inputFiles.LoadContentAsync(tenant, digest, cancellationToken);
+        }
+
+        return null;
     }
 
     /// <summary>Returns the maximum size of the next artifact in bytes, and the name of the setting that limits it.</summary>

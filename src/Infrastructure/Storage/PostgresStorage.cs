@@ -40,7 +40,6 @@ using Cavra.Actors.Storage.Credentials;
 using Cavra.Actors.Storage.Evidence;
 using Cavra.Actors.Storage.Hooks;
 using Cavra.Actors.Storage.Hosts;
-using Cavra.Actors.Storage.Inputs;
 using Cavra.Actors.Storage.Investigations;
 using Cavra.Actors.Storage.Journal;
 using Cavra.Actors.Storage.Notifications;
@@ -118,8 +117,6 @@ public sealed partial class PostgresStorage : IAsyncDisposable
         Accounts = new AccountStore(Database);
         Schedules = new(Database);
         Hooks = new HookStore(Database);
-        InputFiles = new InputFileStore(Database, time);
-        KeptFiles = new ArtifactStore(Database, time);
         CopyChunks = new CopyChunkStore(Database, time);
         _abandonedFiles = new(Database, time);
         Disk = new DatabaseDisk(Database, connections.Options.DatabaseDirectory, _abandonedFiles.Watch, time);
@@ -255,12 +252,6 @@ public sealed partial class PostgresStorage : IAsyncDisposable
 
     /// <summary>Stores webhooks and their deliveries.</summary>
     public IHookStore Hooks { get; }
-
-    /// <summary>Stores the files that are passed to runs as inputs.</summary>
-    public IInputFileStore InputFiles { get; }
-
-    /// <summary>Stores the artifacts that steps produce.</summary>
-    public IArtifactStore KeptFiles { get; }
 
     public ICopyChunkStore CopyChunks { get; }
 

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using Cavra.Actors.Databases;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.StepConnectors;
@@ -8,6 +6,8 @@ using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Folders;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
+using Cavra.Actors.WorkerAgent.Execution.Piping;
+using Cavra.Actors.WorkerAgent.Hosts.Copying;
 using Cavra.Actors.WorkerAgent.Undo;
 using Cavra.Actors.Workers.Channel;
 
@@ -20,6 +20,8 @@ namespace Cavra.Actors.WorkerAgent.Assignments;
 internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFolderManager folders, StepFolderCache cache)
 {
     private const UnixFileMode ReadOnly = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+
+    private readonly InputSpool _spool = new();
 
     /// <summary>
     /// Downloads the step's input files. Returns their local paths, or the reason that a download failed. The caller must pass the files to
@@ -39,7 +41,8 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
         {
             try
             {
-                files.Add(await GetInputFileAsync(tenant, command, file, time, cancellationToken));
+                var chunks = UploadReader.ReadChunksAsync(CreateChunkClient(command, time), step, file, cancellationToken);
+                files.Add(await GetInputFileAsync(tenant, command, file, chunks, cancellationToken));
             }
             catch (Exception error)
                 when (error is OrchestratorClientException or IOException or UnauthorizedAccessException or OperationCanceledException)
@@ -81,78 +84,43 @@ internal sealed class StepFileTransferService(IOrchestratorClient server, WorkFo
                 .SaveResultPageAsync(page, command.IsRollback);
 
     private async Task<StepInputFile> GetInputFileAsync(
-        TenantId tenant, CommandFrame command, InputFile file, TimeProvider time, CancellationToken cancellationToken)
+        TenantId tenant, CommandFrame command, InputFile file, IAsyncEnumerable<byte[]> chunks, CancellationToken cancellationToken)
     {
         // The digest comes from the network and is used as a file name, so validate it.
         if (!InputFile.IsValidDigest(file.Sha256))
             throw new IOException("the file's digest is invalid");
-        var parts = file.IsPiped ? ReadUploadAsync(command, file, time, cancellationToken) : ReadPartsAsync(command, file, cancellationToken);
-        // Cache only folders, which belong to the runbook. A run's input files may be confidential, and are deleted when the run ends.
-        if (file.Input == InputFile.StepFolderInputName)
+        // Cache only stored folders. A run's input files and uploads may be confidential, and are deleted when the run ends.
+        if (file is { Input: InputFile.StepFolderInputName, UploadId: null })
         {
             var cached = await cache.AcquireAsync(
-                tenant, file.Sha256, target => SaveAsync(parts, file, target, cancellationToken), cancellationToken);
+                tenant, file.Sha256, target => SaveAsync(chunks, file, target, cancellationToken), cancellationToken);
             return new(file, cached.ArchivePath) { Cached = cached };
         }
 
         var folder = folders.GetFilesFolderPath(command.AssignmentId);
-        var path = Path.Combine(folder, file.Sha256);
+        var path = Path.Combine(folder, file.IsPiped ? _spool.GetFileName(file) : file.Sha256);
         if (!File.Exists(path))
         {
             WorkFolderManager.CreateFolder(folder);
-            await SaveAsync(parts, file, path, cancellationToken);
+            await SaveAsync(chunks, file, path, cancellationToken);
         }
 
-        return new(file, path);
+        return new(file, path) { Spool = file.IsPiped ? _spool : null };
     }
 
-    private static async Task SaveAsync(IAsyncEnumerable<byte[]> parts, InputFile file, string path, CancellationToken cancellationToken)
+    private async Task SaveAsync(IAsyncEnumerable<byte[]> chunks, InputFile file, string path, CancellationToken cancellationToken)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        await using (var output = File.Create(path + ".part"))
+        var partial = path + ".part";
+        await using (var output = file.IsPiped ? _spool.Create(file, partial) : File.Create(partial))
         {
-            await foreach (var content in parts.WithCancellation(cancellationToken))
+            await foreach (var chunk in chunks.WithCancellation(cancellationToken))
             {
-                if (output.Length + content.Length > file.Size)
-                    throw new IOException("the downloaded content is larger than the approved file");
-                hash.AppendData(content);
-                await output.WriteAsync(content, cancellationToken);
+                await output.WriteAsync(chunk, cancellationToken);
+                ChunkBufferPool.Return(chunk);
             }
         }
 
-        if (Convert.ToHexStringLower(hash.GetHashAndReset()) != file.Sha256)
-            throw new IOException("the downloaded content does not match the approved file");
-        File.SetUnixFileMode(path + ".part", ReadOnly);
-        File.Move(path + ".part", path);
-    }
-
-    private async IAsyncEnumerable<byte[]> ReadUploadAsync(
-        CommandFrame command, InputFile file, TimeProvider time, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        var chunks = CreateChunkClient(command, time);
-        for (var number = 1; number <= FileCopy.CountChunks(file.Size); number++)
-        {
-            var chunk = await chunks.LoadChunkAsync(PipedInput.ChunkOffset + number, cancellationToken);
-            yield return chunk;
-            ChunkBufferPool.Return(chunk);
-        }
-    }
-
-    private async IAsyncEnumerable<byte[]> ReadPartsAsync(
-        CommandFrame command, InputFile file, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        foreach (var part in await ListPartsAsync(command, file, cancellationToken))
-            yield return await server.DownloadInputFileAsync(command.SessionId, part, cancellationToken);
-    }
-
-    /// <summary>Returns the digests to download, in order. Only a large folder has more than one part.</summary>
-    private async Task<string[]> ListPartsAsync(CommandFrame command, InputFile file, CancellationToken cancellationToken)
-    {
-        if (file.Size <= InputFile.MaxBytes)
-            return [file.Sha256];
-        var parts = Encoding.ASCII.GetString(await server.DownloadInputFileAsync(command.SessionId, file.Sha256, cancellationToken)).Split('\n');
-        return parts.Length <= InputFile.MaxParts && parts.All(InputFile.IsValidDigest)
-            ? parts
-            : throw new IOException("the server sent an invalid list of file chunks");
+        File.SetUnixFileMode(partial, ReadOnly);
+        File.Move(partial, path);
     }
 }

@@ -69,10 +69,6 @@ internal sealed class GrainOrchestratorClient(GatewayClient client, TimeSpan pin
         TranslateErrorAsync(client.RequestSshCertificatesAsync(request, cancellationToken));
 
     /// <inheritdoc/>
-    public Task<byte[]> DownloadInputFileAsync(SessionId session, string sha256, CancellationToken cancellationToken) =>
-        TranslateErrorAsync(client.DownloadInputFileAsync(session, sha256, cancellationToken));
-
-    /// <inheritdoc/>
     public async Task<KeptFileRoom> GetArtifactQuotaAsync(SessionId session, CancellationToken cancellationToken)
     {
         var (bytes, limit) = await TranslateErrorAsync(client.GetArtifactQuotaAsync(session, cancellationToken));

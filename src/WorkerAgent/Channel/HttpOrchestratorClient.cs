@@ -208,32 +208,6 @@ internal sealed partial class HttpOrchestratorClient : IOrchestratorClient
     }
 
     /// <inheritdoc/>
-    public async Task<byte[]> DownloadInputFileAsync(SessionId session, string sha256, CancellationToken cancellationToken)
-    {
-        var path = new Uri($"/api/v1/agent/{Uri.EscapeDataString(_name)}/sessions/{session}/files/{sha256}", UriKind.Relative);
-        using var response = await SendRequestAsync(() => _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellationToken));
-        await EnsureSuccessStatusAsync(response, cancellationToken);
-        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeoutCts.CancelAfter(FileTransferTimeout);
-        try
-        {
-            var content = new byte[
-                response.Content.Headers.ContentLength is { } length and <= InputFile.MaxBytes
-                    ? (int)length
-                    : throw new IOException("the reported file size is missing or too large")
-            ];
-            await using var stream = await response.Content.ReadAsStreamAsync(timeoutCts.Token);
-            await stream.ReadExactlyAsync(content, timeoutCts.Token);
-            return content;
-        }
-        catch (Exception error)
-            when (error is HttpRequestException or IOException || (error is OperationCanceledException && !cancellationToken.IsCancellationRequested))
-        {
-            throw new OrchestratorClientException("unreachable", $"the download is incomplete: {error.Message}", error);
-        }
-    }
-
-    /// <inheritdoc/>
     public async Task<KeptFileRoom> GetArtifactQuotaAsync(SessionId session, CancellationToken cancellationToken)
     {
         using var response = await SendRequestAsync(() => _http.GetAsync(new Uri(GetArtifactsPath(session), UriKind.Relative), cancellationToken));

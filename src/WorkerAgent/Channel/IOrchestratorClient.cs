@@ -44,9 +44,6 @@ public interface IOrchestratorClient : IAsyncDisposable
     /// </summary>
     Task<ImmutableArray<string>> RequestSshCertificatesAsync(CertificateRequest request, CancellationToken cancellationToken);
 
-    /// <summary>Downloads an input file, identified by its SHA-256 digest, of a session assigned to this worker.</summary>
-    Task<byte[]> DownloadInputFileAsync(SessionId session, string sha256, CancellationToken cancellationToken);
-
     /// <summary>Returns the maximum size of the next artifact that a step of this session may upload.</summary>
     Task<KeptFileRoom> GetArtifactQuotaAsync(SessionId session, CancellationToken cancellationToken);
 

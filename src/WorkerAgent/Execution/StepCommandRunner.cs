@@ -4,6 +4,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Commands;
 using Cavra.Actors.WorkerAgent.Execution.Folders;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
+using Cavra.Actors.WorkerAgent.Execution.Piping;
 using Cavra.Actors.WorkerAgent.Hosts.Commands;
 using Cavra.Actors.WorkerAgent.Hosts.Connections;
 using Cavra.Actors.WorkerAgent.Hosts.Copying;
@@ -103,7 +104,8 @@ internal sealed class StepCommandRunner
     private async Task<StepExecutionResult> RunProcessAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
         using var scratch = new ScratchDirectory();
-        var (started, failure) = await _starter.StartAsync(invocation, scratch, cancellationToken);
+        using var input = new PipedInputFeeder();
+        var (started, failure) = await _starter.StartAsync(invocation, scratch, input, cancellationToken);
         if (started is null)
             return failure!;
         var step = invocation.Step;

@@ -1,5 +1,6 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution.Folders;
+using Cavra.Actors.WorkerAgent.Execution.Piping;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
@@ -10,4 +11,9 @@ internal sealed record StepInputFile(InputFile Input, string SourcePath)
 {
     /// <summary>The cache entry that holds the file. Null unless the file is the archive of the step's folder.</summary>
     internal CachedStepFolder? Cached { get; init; }
+
+    /// <summary>Decrypts the file. Null unless it is piped input.</summary>
+    internal InputSpool? Spool { get; init; }
+
+    internal Stream OpenContent() => Spool?.Open(Input, SourcePath) ?? File.OpenRead(SourcePath);
 }

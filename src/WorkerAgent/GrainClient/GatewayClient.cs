@@ -77,10 +77,6 @@ public sealed class GatewayClient(GrainClientOptions options) : IAsyncDisposable
         return _caller.InvokeEndpointAsync(e => e.CertifyLoginAsync(login), CallTimeout, cancellationToken);
     }
 
-    /// <inheritdoc cref="IWorkerEndpoint.LoadFileAsync"/>
-    public Task<byte[]> DownloadInputFileAsync(SessionId session, string sha256, CancellationToken cancellationToken) =>
-        _caller.InvokeEndpointAsync(e => e.LoadFileAsync(session, sha256), TransferTimeout, cancellationToken);
-
     /// <inheritdoc cref="IWorkerEndpoint.GetArtifactSizeLimitAsync"/>
     public Task<(long Bytes, string Limit)> GetArtifactQuotaAsync(SessionId session, CancellationToken cancellationToken) =>
         _caller.InvokeEndpointAsync(e => e.GetArtifactSizeLimitAsync(session), CallTimeout, cancellationToken);

@@ -173,6 +173,8 @@ internal static class BubblewrapArgumentBuilder
             AddOptions(options, "--perms", "0400", "--file", FormatNumber(nextDescriptor++), $"{CredentialFolder}/{credential.Id}");
         foreach (var file in request.Files)
             AddOptions(options, "--perms", "0400", "--file", FormatNumber(nextDescriptor++), $"{ConnectorLaunch.FilesDirectory}/{file.Name}");
+        if (request.PipedContent is not null)
+            AddOptions(options, "--perms", "0400", "--file", FormatNumber(nextDescriptor++), Sessions.PipedInput.Path);
         if (!request.Services.IsDefault && SandboxSystemMounts.SystemctlPath is { } program)
             AddOptions(options, "--perms", "0555", "--ro-bind-data", FormatNumber(nextDescriptor), program);
     }

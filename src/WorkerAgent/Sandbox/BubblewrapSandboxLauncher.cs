@@ -193,6 +193,8 @@ internal sealed class BubblewrapSandboxLauncher : ISandboxLauncher
                 descriptors.Add(FileDescriptorHelper.CreateMemoryFile("cavra-credential", credential.Content));
             foreach (var file in request.Files)
                 descriptors.Add(FileDescriptorHelper.CreateMemoryFile("cavra-connector", [Encoding.UTF8.GetBytes(file.Text)]));
+            if (request.PipedContent is { } input)
+                descriptors.Add(FileDescriptorHelper.CreateMemoryFile("cavra-input", input));
             if (!request.Services.IsDefault && SandboxSystemMounts.SystemctlPath is not null)
                 descriptors.Add(FileDescriptorHelper.CreateMemoryFile("cavra-services", [Encoding.UTF8.GetBytes(SystemctlBroker.ClientScript)]));
             return await ProcessSpawnerThread.Shared.SpawnProcessAsync(

@@ -36,7 +36,8 @@ internal sealed class SandboxMountSet
         [
             new(request.WorkFolder, request.WorkMountPath, IsWritable: !request.IsWorkFolderReadOnly, NoLinks: false, AsOwner: true),
             .. declared,
-            .. request.ReadOnlyMounts.Select(tool => new RequestedMount(tool.Source, tool.Target, IsWritable: false, NoLinks: false, AsOwner: false)),
+            .. request.ReadOnlyMounts.Select(tool =>
+                new RequestedMount(tool.Source, tool.Target, IsWritable: false, NoLinks: false, AsOwner: false) { IsPipe = tool.IsPipe }),
         ];
         if (request.Scratch is { } scratch)
             requested.Add(new(scratch.Source, scratch.Target, scratch.IsWritable, NoLinks: false, AsOwner: true));
@@ -98,7 +99,7 @@ internal sealed class SandboxMountSet
         var (path, target, isWritable, noLinks, asOwner) = requested;
         using var opened = LinuxFileStatus.OpenPathHandle(path, noLinks);
         var status = LinuxFileStatus.FromHandle(opened);
-        if (!status.IsFolder && !status.IsRegularFile)
+        if (!status.IsFolder && !status.IsRegularFile && !requested.IsPipe)
             throw new SandboxException("files", $"{path} is neither a directory nor a file");
         if (_stage is null || user is null)
             return (new SandboxBindMount(path, target, isWritable), status);
@@ -108,5 +109,8 @@ internal sealed class SandboxMountSet
     }
 
     /// <summary>A path to mount. With <paramref name="AsOwner"/>, the step has the permissions of the path's owner.</summary>
-    private sealed record RequestedMount(string Source, string Target, bool IsWritable, bool NoLinks, bool AsOwner);
+    private sealed record RequestedMount(string Source, string Target, bool IsWritable, bool NoLinks, bool AsOwner)
+    {
+        public bool IsPipe { get; init; }
+    }
 }

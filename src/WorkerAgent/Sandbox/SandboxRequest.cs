@@ -45,7 +45,11 @@ internal sealed record PinnedNetworkTarget(string Host, IPAddress Address, int P
 /// A worker folder or file that is mounted read-only in a sandbox, such as the worker's program for probes and connectors, or a step's
 /// input file.
 /// </summary>
-internal sealed record ReadOnlyMount(string Source, string Target);
+internal sealed record ReadOnlyMount(string Source, string Target)
+{
+    /// <summary>Whether the source is a named pipe that the worker has created.</summary>
+    internal bool IsPipe { get; init; }
+}
 
 /// <summary>A service of the worker that listens on a loopback address inside one sandbox. It stops when the sandbox's processes exit.</summary>
 /// <param name="StartAsync">Starts the service on the listening socket, which it then owns.</param>
@@ -133,6 +137,9 @@ internal sealed record SandboxRequest
     internal ImmutableArray<CredentialFile> Credentials { get; init; } = [];
 
     internal ImmutableArray<ReadOnlyMount> ReadOnlyMounts { get; init; } = [];
+
+    /// <summary>The piped input that the sandbox keeps as a file in memory, or null.</summary>
+    internal byte[]? PipedContent { get; init; }
 
     /// <summary>A directory on the worker that only this process uses, mounted read-write.</summary>
     internal SandboxBindMount? Scratch { get; init; }

@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Testing;
 
@@ -52,6 +53,11 @@ public sealed class InputFileTests(ApiFixture fixture)
         var stranger = holder == worker ? other : worker;
         (await stranger.Http.GetAsync($"/api/v1/agent/{stranger.Id}/{file}")).ShouldBeProblem(404, "not_found");
         (await holder.Http.GetAsync($"/api/v1/agent/{holder.Id}/sessions/{id}/files/{new string('0', 64)}")).ShouldBeProblem(404, "not_found");
+        var chunks = $"sessions/{id}/copy-chunks?step=1&position=";
+        (await holder.Http.GetAsync($"/api/v1/agent/{holder.Id}/{chunks}1700001")).Text.ShouldBe("worker_processes 2;");
+        (await holder.Http.GetAsync($"/api/v1/agent/{holder.Id}/{chunks}1702001")).Text.ShouldContain("no such file");
+        (await stranger.Http.GetAsync($"/api/v1/agent/{stranger.Id}/{chunks}1700001")).ShouldBeProblem(404, "not_found");
+        (await tenant.Host.QueryScalarAsync("SELECT count(*)::text FROM input_files WHERE content = 'worker_processes 2;'")).ShouldBe("0");
     }
 
     [Fact]
@@ -76,6 +82,29 @@ public sealed class InputFileTests(ApiFixture fixture)
             );
             refused.ShouldBeProblem(422, "inputs_invalid");
         }
+    }
+
+    [Fact]
+    public async Task CommandFolder_AsAnUpload_NeedsItsOwnersContentAndIsNotStored()
+    {
+        var tenant = fixture.CreateTenant();
+        // Two empty blocks are an empty tar archive.
+        var archive = new byte[1024];
+        var sha256 = Convert.ToHexStringLower(SHA256.HashData(archive));
+        var folder = new { name = "files", id = new string('c', 32), size = archive.Length, sha256 };
+        Task<TestApiResponse> StartAsync(object sent, string? rollback = null) => tenant.Operator.PostAsync(
+            "/api/v1/commands", new { command = "cat a", ticket_id = "INC-U", folder = sent, rollback });
+
+        (await StartAsync(folder)).Text.ShouldContain("no_such_file");
+        var path = $"/api/v1/uploads/{folder.id}";
+        (await tenant.Operator.SendAsync(HttpMethod.Put, path, ArtifactTestSession.CreateBinaryContent(archive))).Status.ShouldBe(200);
+        (await StartAsync(folder with { sha256 = new string('a', 64) })).ShouldHaveFieldError("folder");
+        (await StartAsync(folder, rollback: "true")).ShouldHaveFieldError("rollback");
+        var started = await StartAsync(folder);
+
+        started.Status.ShouldBe(201, started.Text);
+        started["steps"][0].GetProperty("files")[0].GetProperty("upload_id").GetString().ShouldBe(folder.id);
+        (await tenant.Host.QueryScalarAsync($"SELECT count(*)::text FROM input_files WHERE tenant_id = '{tenant.Name}'")).ShouldBe("0");
     }
 
     /// <summary>Waits for the first approval in the inbox, which appears shortly after its session starts waiting.</summary>

@@ -1,10 +1,14 @@
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Evidence.Verification;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Documents;
+using Cavra.Actors.Testing.Postgres;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
@@ -69,9 +73,31 @@ public sealed class RecordedDataUpgradeTests
         using var key = EvidencePublicKey.FromPem((await admin.GetAsync("/api/v1/keys"))["keys"][0].GetProperty("pem").GetString()!);
         await using var bundle = File.OpenRead(Path.Combine(folder, "evidence.zip"));
         EvidenceVerifier.Verify(bundle, [key], []).Verdict.ShouldBe(EvidenceVerdict.Intact);
+        await CheckStoredFilesAsync(host, database);
         var decided = await host.CreateClient(host.Api.DevFile.Tokens["approver"])
             .PostAsync("/api/v1/executions/2/approve", new { step_number = 2, approved = true, notes = "after the upgrade" });
         decided.Status.ShouldBe(200, decided.Text);
+    }
+
+    private static async Task CheckStoredFilesAsync(TestApiServer host, TestDatabase database)
+    {
+        const string Unencrypted = """
+            SELECT sha256 FROM input_files WHERE header IS NULL AND parts IS NULL UNION ALL SELECT sha256 FROM kept_file_pieces WHERE header IS NULL
+            """;
+        await new Poller(TestApiServer.WaitTimeout, TimeSpan.FromMilliseconds(50))
+            .ReadUntilAsync(() => database.ReadFirstColumnAsync(Unencrypted), digests => !digests.Any(), "the encryption of old files");
+
+        var inputs = await database.ReadFirstColumnAsync("SELECT sha256 FROM input_files WHERE parts IS NULL");
+        inputs.ShouldNotBeEmpty();
+        foreach (var digest in inputs)
+        {
+            var content = await host.Api.Services.GetRequiredService<IInputFileStore>().LoadContentAsync(new("demo"), digest, default);
+            Convert.ToHexStringLower(SHA256.HashData(content!)).ShouldBe(digest);
+        }
+
+        var artifact = (await database.ReadFirstColumnAsync("SELECT sha256 FROM kept_files WHERE session_id = 1")).ShouldHaveSingleItem();
+        var download = await host.CreateClient(host.Api.DevFile.Tokens["admin"]).GetAsync($"/api/v1/executions/1/files/{artifact}");
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(download.Text))).ShouldBe(artifact, download.Text);
     }
 
     // The effective policy lists the built-in credential files, which can only become more.

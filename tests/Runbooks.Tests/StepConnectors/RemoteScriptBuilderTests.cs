@@ -121,6 +121,43 @@ public sealed class RemoteScriptBuilderTests
         shell.StandardError.ReadToEnd().ShouldContain("input files");
     }
 
+    [Theory]
+    [InlineData(2, "sha256sum")]
+    [InlineData(PipedInput.MaxMemoryBytes / 4, "sha256sum")]
+    [InlineData(PipedInput.MaxMemoryBytes / 4, "true")]
+    public void BuildScript_PipedInput_ReachesTheCommandButNotTheDisk(int lines, string reader)
+    {
+        var content = string.Concat(Enumerable.Repeat("planted\n", lines));
+        var search = $"find {InputFile.Folder} -type f -exec grep -l planted {{}} +";
+        var command = $"echo {InputFile.Folder}; readlink -f {PipedInput.Path}; {search}; {reader} <{PipedInput.Path}";
+        using var shell = StartPipedScript(content, command);
+
+        shell.StandardInput.Write(content);
+        shell.StandardInput.Flush();
+
+        var output = shell.StandardOutput.ReadToEnd().Split('\n');
+        shell.WaitForExit(ExitTimeout).ShouldBeTrue();
+        output[3..^1].ShouldBe(reader == "true" ? [] : [$"{ComputeHash(content)}  -"]);
+        output[1..3].ShouldAllBe(path => path.StartsWith('/') && !Path.Exists(path));
+    }
+
+    [Theory]
+    [InlineData(2, "")]
+    [InlineData(2, "x")]
+    [InlineData(PipedInput.MaxMemoryBytes / 4, "")]
+    [InlineData(PipedInput.MaxMemoryBytes / 4, "x")]
+    public void BuildScript_PipedInputEndsEarlyOrDiffers_RunsNothing(int lines, string lastCharacter)
+    {
+        var content = string.Concat(Enumerable.Repeat("planted\n", lines));
+        using var shell = StartPipedScript(content, "true", checksHashes: lastCharacter.Length > 0);
+
+        shell.StandardInput.Write(content[..^1] + lastCharacter);
+        shell.StandardInput.Close();
+
+        shell.StandardOutput.ReadToEnd().ShouldBeEmpty();
+        shell.StandardError.ReadToEnd().ShouldContain("input files");
+    }
+
     /// <summary>When the connection drops or the step is stopped, the processes on the host must be terminated too.</summary>
     [Fact]
     public void BuildScript_StandardInputClosed_TerminatesCommandAndChildren()
@@ -135,6 +172,20 @@ public sealed class RemoteScriptBuilderTests
 
         shell.WaitForExit(ExitTimeout).ShouldBeTrue();
         SpinWait.SpinUntil(() => !IsAlive(child), ExitTimeout).ShouldBeTrue();
+    }
+
+    private static string ComputeHash(string content) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(content)));
+
+    private static Process StartPipedScript(string content, string command, bool checksHashes = true)
+    {
+        var shell = StartShell();
+        var file = new PipedInput(new('c', 32), content.Length, ComputeHash(content)).ToFile();
+        var receive = FileReceiveScript.Build([file], Markers, checksHashes);
+        var script = RemoteScriptBuilder.BuildScript(new() { Argv = [command], Shell = true }, "/work", Markers, receive, hasPipedInput: true);
+        shell.StandardInput.Write(script);
+        shell.StandardInput.Flush();
+        shell.StandardOutput.ReadLine().ShouldBe(Markers.FileRequest);
+        return shell;
     }
 
     // An orphaned child can remain a zombie if no process reaps it.

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Copying;
 using Cavra.Actors.Storage.Operations;
 using static Cavra.Actors.Storage.Tests.Journal.SampleCommitFactory;
 
@@ -15,7 +16,7 @@ public sealed class ArtifactStoreTests(StorageFixture fixture) : IClassFixture<S
     private static readonly ArtifactSizeLimits Limits = new(1000, 2000, 3000);
     private static readonly WorkerId Worker = new("w1");
 
-    private IArtifactStore Store => fixture.Storage.KeptFiles;
+    private IArtifactStore Store => new StoredFiles(fixture.Storage, new FixedKeyCipher(), TimeProvider.System).Artifacts;
 
     [Fact]
     public async Task CompleteUpload_RepeatedAndOutOfOrderChunks_StoresWholeFile()

@@ -22,13 +22,13 @@ public sealed class PipedInputSystemTests
     [InlineData("signed")]
     public async Task BinaryInput_ArrivesIntact_AndAReadOfItNeedsNoApproval(string host)
     {
-        var data = RandomNumberGenerator.GetBytes(2 * Actors.Sessions.FileCopy.ChunkBytes);
+        var data = RandomNumberGenerator.GetBytes(Actors.Sessions.PipedInput.MaxMemoryBytes + Actors.Sessions.FileCopy.ChunkBytes);
 
         var result = await _cli.RunAsync(data, host, "--", "sha256sum");
 
         result.Text.ShouldContain(Convert.ToHexStringLower(SHA256.HashData(data)));
         result.Run.ShouldBeNull();
-        (await _site.RunOnWebAsync("ls -d /tmp/cavra.*/stdin 2>/dev/null || true")).ShouldBeEmpty();
+        (await _site.RunOnWebAsync("ls -d /tmp/cavra.*/stdin /dev/shm/cavra.* 2>/dev/null || true")).ShouldBeEmpty();
     }
 
     [Fact]

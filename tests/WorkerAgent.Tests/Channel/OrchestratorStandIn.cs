@@ -48,6 +48,8 @@ internal sealed class OrchestratorStandIn
     /// <summary>The input files that the worker can download, keyed by SHA-256 digest.</summary>
     internal Dictionary<string, byte[]> InputFiles { get; } = [];
 
+    internal Dictionary<SessionId, ImmutableArray<PlannedStep>> AssignedSteps { get; } = [];
+
     /// <summary>The artifacts that steps uploaded, keyed by SHA-256 digest.</summary>
     internal System.Collections.Concurrent.ConcurrentDictionary<string, MemoryStream> Artifacts { get; } = [];
 
@@ -183,6 +185,7 @@ internal sealed class OrchestratorStandIn
 
     internal async Task<PreflightFrame> AssignSessionAsync(AssignFrame frame)
     {
+        AssignedSteps[frame.SessionId] = frame.RunbookSteps;
         await SendFrameAsync(frame);
         (await WaitForFrameAsync<AssignmentAckFrame>()).Accepted.ShouldBeTrue();
         return await WaitForFrameAsync<PreflightFrame>();
@@ -332,15 +335,15 @@ internal sealed class InMemoryOrchestratorClient(OrchestratorStandIn standIn) : 
     public Task<ImmutableArray<string>> RequestSshCertificatesAsync(CertificateRequest request, CancellationToken cancellationToken) =>
         throw new OrchestratorClientException("not_found", "no host takes certificates here");
 
-    public Task<SavedObject?> AccessSavedObjectAsync(SavedObjectRequest request, CancellationToken cancellationToken) =>
-        throw new NotSupportedException();
-
-    public Task<byte[]> DownloadInputFileAsync(SessionId session, string sha256, CancellationToken cancellationToken)
+    public Task<SavedObject?> AccessSavedObjectAsync(SavedObjectRequest request, CancellationToken cancellationToken)
     {
         ThrowIfUnreachable();
-        return standIn.InputFiles.TryGetValue(sha256, out var content)
-            ? Task.FromResult(content)
-            : throw new OrchestratorClientException("not_found", "no such file");
+        var (index, number) = StepFileChunk.FromStepNumber((int)(request.Position % SavedObject.PositionsPerAttempt));
+        var file = standIn.AssignedSteps[request.Session].Single(step => step.Number == request.StepNumber).Files[index];
+        if (!standIn.InputFiles.TryGetValue(file.Sha256, out var content))
+            throw new OrchestratorClientException("no_such_file", "no such file");
+        var start = (number - 1) * FileCopy.ChunkBytes;
+        return Task.FromResult<SavedObject?>(new(request.Position, content[start..Math.Min(content.Length, start + FileCopy.ChunkBytes)]));
     }
 
     public Task<KeptFileRoom> GetArtifactQuotaAsync(SessionId session, CancellationToken cancellationToken)

@@ -74,7 +74,35 @@ public sealed class WorkerRuntimeSessionTests : WorkerTestBase
         await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, 2));
         var result = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
         result.Status.ShouldBe(StepOutcome.Failed);
-        result.Detail.ShouldMention("nginx.conf ... not match");
+        result.Detail.ShouldMention("nginx.conf ... size and hash");
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(PipedInput.MaxMemoryBytes / 8 * 2)]
+    public async Task Step_WithPipedInput_ReadsItWithoutItsReachingTheDisk(int lines)
+    {
+        await StartWorkerAsync();
+        var content = Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat("planted\n", lines)));
+        var file = new PipedInput(new('c', 32), content.Length, Convert.ToHexStringLower(SHA256.HashData(content))).ToFile();
+        Orchestrator.InputFiles[file.Sha256] = content;
+        string[] commands = [$"cat /dev/stdin <{file.Path} | sha256sum", $"head -c 1 <{file.Path}", "echo unread"];
+        var steps = commands.Select((command, index) => OrchestratorStandIn.CreateStep(index + 1, command) with { Files = [file] }).ToArray();
+        var assignment = OrchestratorStandIn.CreateAssignment(1, steps);
+        await Orchestrator.AssignSessionAsync(assignment);
+
+        var outputs = new List<string?>();
+        foreach (var step in steps)
+        {
+            await Orchestrator.SendFrameAsync(OrchestratorStandIn.CreateCommand(assignment, step.Number));
+            var result = await Orchestrator.WaitForFrameAsync<StepResultFrame>();
+            outputs.Add(result.Stdout + result.Stderr + result.Detail);
+        }
+
+        outputs.ShouldBe([$"{file.Sha256}  -\n", "p", "unread\n"]);
+        var stored = Directory.GetFiles(Folder, $"{file.Sha256}*", SearchOption.AllDirectories).ShouldHaveSingleItem();
+        (await File.ReadAllBytesAsync(stored)).AsSpan().IndexOf("planted"u8).ShouldBe(-1);
+        Directory.GetFiles(Path.GetDirectoryName(stored)!).ShouldBe([stored]);
     }
 
     [Fact]

@@ -178,7 +178,7 @@ internal sealed partial class AdHocCommandEndpoints(
     private async ValueTask<EditResult<PlanRequest>> AddStoredDataAsync(HttpContext context, PlanRequest request)
     {
         if (request.Command is not { } command) return new(request);
-        var loaded = await folders.LoadAsync(request.Actor.Tenant, command, context.RequestAborted);
+        var loaded = await folders.LoadAsync(request.Actor, command, context.RequestAborted);
         if (loaded.Item is { } withFolders && command.GetAllCommands().Any(line => line.Shell is not null))
             loaded = await shells.LoadStatesAsync(request.Actor, withFolders);
         if (loaded.Item is { } withStates)

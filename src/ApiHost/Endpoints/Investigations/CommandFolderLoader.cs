@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Copying;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
@@ -11,11 +12,11 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
 /// <summary>Adds what policy must know about an uploaded folder to its command: the size, the scripts and the named paths.</summary>
-internal sealed class CommandFolderLoader(IInputFileStore files, RedactionRules redaction)
+internal sealed class CommandFolderLoader(IInputFileStore files, StepFileReader reader, RedactionRules redaction)
 {
     private const string Field = "folder";
 
-    public async ValueTask<EditResult<AdHocCommand>> LoadAsync(TenantId tenant, AdHocCommand request, CancellationToken cancellationToken)
+    public async ValueTask<EditResult<AdHocCommand>> LoadAsync(Actor actor, AdHocCommand request, CancellationToken cancellationToken)
     {
         if (request.GetAllCommands().All(command => command.Folder is null))
             return new(request);
@@ -23,7 +24,7 @@ internal sealed class CommandFolderLoader(IInputFileStore files, RedactionRules 
         var loaded = new List<AdHocCommand>();
         foreach (var command in request.GetAllCommands())
         {
-            var result = command.Folder is null ? new(command) : await LoadFolderAsync(tenant, command, cancellationToken);
+            var result = command.Folder is null ? new(command) : await LoadFolderAsync(actor, command, cancellationToken);
             if (result.Item is null)
                 return result;
             loaded.Add(result.Item);
@@ -35,18 +36,20 @@ internal sealed class CommandFolderLoader(IInputFileStore files, RedactionRules 
         return new(first with { Then = [.. loaded.Skip(1)] });
     }
 
-    private async Task<EditResult<AdHocCommand>> LoadFolderAsync(TenantId tenant, AdHocCommand command, CancellationToken cancellationToken)
+    private async Task<EditResult<AdHocCommand>> LoadFolderAsync(Actor actor, AdHocCommand command, CancellationToken cancellationToken)
     {
         var folder = command.Folder!;
-        var sizes = await files.RetainAndGetSizesAsync(tenant, [folder.Sha256], cancellationToken);
-        if (!sizes.TryGetValue(folder.Sha256, out var size))
+        if (await FindSizeAsync(actor.Tenant, folder, cancellationToken) is not { } size)
             return EditResult<AdHocCommand>.ForInvalidField(Field, "has not been uploaded");
         if (size > InputFile.MaxBytes && !command.Hosts.IsEmpty)
             return EditResult<AdHocCommand>.ForInvalidField(Field, $"is larger than {InputFile.MaxBytes >> 20} MiB, the limit for hosts");
 
         folder = folder with { Size = size };
-        if (size > InputFile.MaxBytes || await files.LoadContentAsync(tenant, folder.Sha256, cancellationToken) is not { } content)
+        if (size > InputFile.MaxBytes)
             return new(command with { Folder = folder });
+        var file = new InputFile(InputFile.StepFolderInputName, folder.Name, size, folder.Sha256) { UploadId = folder.UploadId };
+        if (await reader.LoadAsync(actor.Tenant, actor.Subject, file, cancellationToken) is not { } content)
+            return EditResult<AdHocCommand>.ForInvalidField(Field, "has not been uploaded, or has another hash");
 
         var archive = new FolderContent(content);
         string[] texts = [command.Text, command.Rollback ?? ""];
@@ -64,5 +67,14 @@ internal sealed class CommandFolderLoader(IInputFileStore files, RedactionRules 
         }
 
         return new(command with { Folder = folder });
+    }
+
+    private async Task<long?> FindSizeAsync(TenantId tenant, CommandFolder folder, CancellationToken cancellationToken)
+    {
+        // The request states the size of an upload, which is checked along with the command's other uploads.
+        if (folder.UploadId is not null)
+            return folder.Size;
+        var sizes = await files.RetainAndGetSizesAsync(tenant, [folder.Sha256], cancellationToken);
+        return sizes.TryGetValue(folder.Sha256, out var size) ? size : null;
     }
 }

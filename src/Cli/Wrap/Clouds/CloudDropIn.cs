@@ -29,10 +29,11 @@ internal static class CloudDropIn
         var (input, lateInput) = named.ReadsInput ? await context.OpenInputAsync(command) : (PipedData.Empty, null);
         string[] identity = [cloud.Name, context.Console.CurrentDirectory, command];
         var fingerprint = WrappedCall.ComputeFingerprint(context.Settings.Id, identity, await files.HashAsync());
+        var folder = new CallFolderUploader(context, files);
         var call = new WrappedCall(context.SelectTicket(cloud.Environment), fingerprint, PrepareAsync)
         {
             LateInput = lateInput,
-            FinishAsync = files.ExpectsChanges ? new CreatedFileSaver(context, files).SaveAsync : null,
+            FinishAsync = named.Paths.Count == 0 ? null : FinishAsync,
             TranslateOutput = files.Paths.RestoreInOutput,
         };
 
@@ -43,8 +44,15 @@ internal static class CloudDropIn
         async Task<CommandOfHandRequest> PrepareAsync()
         {
             if (named.Paths.Count > 0)
-                await new CallFolderUploader(context, files).AddToAsync(request);
+                await folder.AddToAsync(request);
             return request;
+        }
+
+        async Task FinishAsync(long run)
+        {
+            if (files.ExpectsChanges)
+                await new CreatedFileSaver(context, files).SaveAsync(run);
+            await folder.ReleaseAsync();
         }
     }
 

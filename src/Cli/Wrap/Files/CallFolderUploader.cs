@@ -1,12 +1,15 @@
 using System.Formats.Tar;
-using Cavra.Actors.Cli.Runbooks;
+using System.IO.Pipelines;
+using System.Security.Cryptography;
+using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Runs.AdHoc.Folders;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Client;
 using Cavra.Actors.Client.Models;
-using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Runbooks;
+using FileCopy = Cavra.Actors.Sessions.FileCopy;
 using InputFile = Cavra.Actors.Sessions.InputFile;
+using UploadedFile = Cavra.Actors.Sessions.UploadedFile;
 
 namespace Cavra.Actors.Cli.Wrap.Files;
 
@@ -15,25 +18,36 @@ internal sealed class CallFolderUploader(CallContext context, CallFiles files)
 {
     private const int TarBlockBytes = 512;
     private const int MaxShownPaths = 20;
+    private const int PipeSegmentBytes = 128 * 1024;
     private const UnixFileMode Readable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+
+    private readonly string _id = RandomNumberGenerator.GetHexString(UploadedFile.IdLength, lowercase: true);
+    private bool _isSent;
 
     internal async Task AddToAsync(CommandOfHandRequest request)
     {
-        if (files.Entries.Values.Where(file => file.Kind == CallFileKind.Content).Sum(file => file.Size) > InputFile.MaxFolderBytes)
-            throw new CliFailureException($"the files are larger than {InputFile.MaxFolderBytes >> 20} MiB, so nothing was sent.");
-        using var archive = FolderArchive.FromWriter(Pack, Path.GetTempPath(), InputFile.MaxBytes);
-        await RunbookFolderUploader.UploadArchiveAsync(context.Api.Client, archive, context.Api.CancellationToken);
+        if (files.Entries.Values.Where(file => file.Kind == CallFileKind.Content).Sum(file => file.Size) > FileCopy.MaxBytes)
+            throw CreateTooLargeError();
+        var (size, sha256) = await SendArchiveAsync();
         if (files.Omitted.Count > 0)
             context.Notify($"not sent: {string.Join(", ", FolderOptions.Shorten(files.Omitted, MaxShownPaths))}");
-        request.Folder = new CommandOfHandRequestFolder
+        var folder = new CommandOfHandRequestFolder
         {
             Name = "files",
-            Sha256 = archive.Sha256,
+            Sha256 = sha256,
             Omitted = FolderOptions.Shorten(files.Omitted, CommandFolder.MaxListedPaths),
         };
+        folder.Set("id", _id);
+        folder.Set("size", size);
+        request.Folder = folder;
         if (files.ExpectsChanges)
             request.Set("download", ApiValue.FromProperties([new("path", InputFile.StepFolderPath)]));
     }
+
+    /// <summary>Discards the archive before it expires. Call it only if no unfinished run needs it.</summary>
+    internal Task ReleaseAsync() => _isSent ? new ChunkClient(context.Api).DiscardAsync(ChunkClient.GetUploadPath(_id)) : Task.CompletedTask;
+
+    private static CliFailureException CreateTooLargeError() => new("the files are larger than 1 GiB, so nothing was sent.");
 
     /// <summary>In GNU tar's format 1.0, the content is the map of a sparse file. This one has no data.</summary>
     private static PaxTarEntry CreatePlaceholder(string name, long size)
@@ -57,6 +71,39 @@ internal sealed class CallFolderUploader(CallContext context, CallFiles files)
         _ => new(TarEntryType.RegularFile, name) { DataStream = File.OpenRead(file.FullPath) },
     };
 
+    /// <summary>Sends the archive while it is being packed, so it needs no temporary file.</summary>
+    private async Task<(long Size, string Sha256)> SendArchiveAsync()
+    {
+        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: FileCopy.ChunkBytes, minimumSegmentSize: PipeSegmentBytes));
+        _ = Task.Run(() => PackInto(pipe.Writer), CancellationToken.None);
+        await using var archive = pipe.Reader.AsStream();
+        _isSent = true;
+        try
+        {
+            var sent = await new ChunkClient(context.Api).SendAtMostAsync(_id, default, archive, FileCopy.MaxBytes, progress: null);
+            return await archive.ReadAsync(new byte[1], context.Api.CancellationToken) == 0 ? sent : throw CreateTooLargeError();
+        }
+        catch
+        {
+            await ReleaseAsync();
+            throw;
+        }
+    }
+
+    private void PackInto(PipeWriter pipe)
+    {
+        try
+        {
+            Pack(pipe.AsStream(leaveOpen: true));
+            pipe.Complete();
+        }
+        catch (Exception error)
+        {
+            // The reader throws it, so a partial archive never becomes a request.
+            pipe.Complete(error);
+        }
+    }
+
     private void Pack(Stream archive)
     {
         using (var writer = new TarWriter(archive, TarEntryFormat.Pax, leaveOpen: true))
@@ -72,7 +119,7 @@ internal sealed class CallFolderUploader(CallContext context, CallFiles files)
         }
 
         // Without entries, the writer omits the end of the archive.
-        if (archive.Length == 0)
+        if (files.Entries.Count == 0)
             archive.Write(new byte[2 * TarBlockBytes]);
     }
 }

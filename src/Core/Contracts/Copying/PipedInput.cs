@@ -14,8 +14,8 @@ public sealed record PipedInput(string Id, long Size, string Sha256)
     /// <summary>The start of the file's <see cref="InputFile.Input"/>, which the ID follows. No declared input can have such a name.</summary>
     public const string InputPrefix = "stdin-";
 
-    /// <summary>A worker adds this to the number of a chunk, because a step can have other stored chunks too.</summary>
-    public const int ChunkOffset = 700_000;
+    /// <summary>The size of the largest input that a command gets as a file in memory. It reads a larger one from a pipe.</summary>
+    public const int MaxMemoryBytes = 4 * 1024 * 1024;
 
     /// <summary>The size of the largest input that is checked and shown as text.</summary>
     public const int MaxTextBytes = 256 * 1024;

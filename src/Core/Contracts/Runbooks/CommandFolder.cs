@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>A directory of the requester's that a typed command runs in. Its archive is stored like the folder of a runbook.</summary>
+/// <summary>A directory of the requester's that a typed command runs in.</summary>
 /// <param name="Name">The directory's name.</param>
 /// <param name="Sha256">The SHA-256 digest of the archive, in lowercase hex.</param>
 [GenerateSerializer, Alias("cavra.command-folder"), Immutable]
@@ -32,4 +32,7 @@ public sealed record CommandFolder(string Name, string Sha256)
 
     /// <summary>Whether a wrapper has packed the files that the command names. They keep their times, by which a sync decides.</summary>
     [Id(1120), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool IsFromWrapper { get; init; }
+
+    /// <summary>The ID of the requester's upload that has the archive. Omitted if the archive is stored like the folder of a runbook.</summary>
+    [Id(1200), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? UploadId { get; init; }
 }

@@ -16,10 +16,7 @@ public sealed record InputFile(string Input, string Name, long Size, string Sha2
     /// <summary>The maximum size of a file input, and of each part of a folder's archive.</summary>
     public const int MaxBytes = 10 * 1024 * 1024;
 
-    /// <summary>
-    /// The maximum size of a folder's archive. An archive larger than <see cref="MaxBytes"/> is stored and transferred in parts. Downloading
-    /// its own digest returns the digests of those parts, one per line.
-    /// </summary>
+    /// <summary>The maximum size of a stored folder's archive. One larger than <see cref="MaxBytes"/> is stored in parts.</summary>
     public const int MaxFolderBytes = 512 * 1024 * 1024;
 
     /// <summary>The maximum number of parts of a folder's archive.</summary>
@@ -33,6 +30,9 @@ public sealed record InputFile(string Input, string Name, long Size, string Sha2
     /// <summary>The directory in which a command finds its copy of the step's folder.</summary>
     public const string StepFolderPath = "/run/cavra/folder";
 
+    /// <summary>For a folder that was sent for one command, the ID of the requester's upload. Omitted for stored files.</summary>
+    [Id(1200), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? UploadId { get; init; }
+
     /// <summary>Returns whether a path is <see cref="StepFolderPath"/> or below it.</summary>
     public static bool IsInStepFolder(string path) => path == StepFolderPath || path.StartsWith(StepFolderPath + "/", StringComparison.Ordinal);
 
@@ -45,6 +45,9 @@ public sealed record InputFile(string Input, string Name, long Size, string Sha2
     /// <summary>Whether the file is the standard input of a typed command.</summary>
     [JsonIgnore]
     public bool IsPiped => Input.StartsWith(PipedInput.InputPrefix, StringComparison.Ordinal);
+
+    /// <summary>Returns the ID of the upload that has the content, or null for one of the tenant's stored files.</summary>
+    public string? FindUploadId() => IsPiped ? Input[PipedInput.InputPrefix.Length..] : UploadId;
 
     public static bool IsValidFileName(string name) =>
         name.Length is > 0 and <= MaxNameLength && name is not ("." or "..") && !name.Any(c => char.IsControl(c) || c is '/' or '\\');

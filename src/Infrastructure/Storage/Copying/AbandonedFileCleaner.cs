@@ -79,7 +79,7 @@ internal sealed class AbandonedFileCleaner : IAsyncDisposable
                 if (!hasAbandoned)
                     continue;
                 await new CopyChunkStore(_database, _time).DeleteExpiredAsync(cancellationToken);
-                await new ArtifactStore(_database, _time).DeleteUnfinishedAsync(DateTime.UnixEpoch, cancellationToken);
+                await new ArtifactCleaner(_database, _time).DeleteUnfinishedAsync(DateTime.UnixEpoch, cancellationToken);
             }
             catch (StoreUnavailableException)
             {

@@ -8,6 +8,20 @@ namespace Cavra.Actors.Storage.Credentials;
 internal sealed class SealedValueRowStore(DatabaseExecutor database) : ISealedRowStore
 {
     private const int PageSize = 100;
+
+    // Files cannot be read without their tenant's root key. They are deleted too, so that the next upload of one is not skipped.
+    private const string DeleteWithFilesSql = """
+        WITH tenants AS (
+            SELECT tenant_id FROM sealed_values WHERE key_id = $1 AND kind = $2
+        ), inputs AS (
+            DELETE FROM input_files WHERE tenant_id IN (SELECT tenant_id FROM tenants) AND (header IS NOT NULL OR parts IS NOT NULL)
+        ), artifacts AS (
+            DELETE FROM kept_files f WHERE tenant_id IN (SELECT tenant_id FROM tenants) AND EXISTS (
+                SELECT FROM kept_file_pieces p WHERE p.session_id = f.session_id AND p.sha256 = f.sha256 AND p.header IS NOT NULL)
+        )
+        DELETE FROM sealed_values WHERE key_id = $1
+        """;
+
     private const string Columns = "tenant_id, kind, name, scope, version, key_id, content";
 
     // The row lock waits for a concurrent key rotation, so no value is added under the old key after re-encryption has finished.
@@ -73,7 +87,7 @@ internal sealed class SealedValueRowStore(DatabaseExecutor database) : ISealedRo
 
     public Task<int> DeleteByKeyAsync(string keyId) => database.ExecuteBatchAsync(
         CancellationToken.None,
-        DatabaseExecutor.CreateCommand("DELETE FROM sealed_values WHERE key_id = $1", keyId),
+        DatabaseExecutor.CreateCommand(DeleteWithFilesSql, keyId, SealedValueKinds.ShellStateKey),
         DatabaseExecutor.CreateCommand("DELETE FROM sealing_key WHERE key_id = $1", keyId));
 
     private static SealedRow ReadSealedRow(NpgsqlDataReader row) => new(

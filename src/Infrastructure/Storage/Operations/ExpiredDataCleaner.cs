@@ -99,7 +99,7 @@ internal sealed class ExpiredDataCleaner : IAsyncDisposable
         removed += await DeleteInBatchesAsync(() => DatabaseExecutor.CreateCommand(SlackStore.DeleteOldMessagesSql, BatchSize), cancellationToken);
         await AbandonedFileCleaner.GiveUpAsync(_database, cancellationToken);
         removed += await new CopyChunkStore(_database, _time).DeleteExpiredAsync(cancellationToken);
-        removed += await new ArtifactStore(_database, _time).DeleteExpiredAsync(_options.ArtifactLifetime, cancellationToken);
+        removed += await new ArtifactCleaner(_database, _time).DeleteExpiredAsync(_options.ArtifactLifetime, cancellationToken);
         return removed + await DeleteInBatchesAsync(
             () => DatabaseExecutor.CreateCommand(DeleteInputFilesSql, (now - InputFileLifetime).UtcDateTime, BatchSize), cancellationToken);
     }

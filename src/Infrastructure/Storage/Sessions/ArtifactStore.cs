@@ -2,12 +2,13 @@ using System.Security.Cryptography;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Copying;
 using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>Stores artifacts as rows of chunks, so that no server has to hold an entire file in memory.</summary>
-internal sealed class ArtifactStore(DatabaseExecutor database, TimeProvider time) : IArtifactStore
+/// <summary>Stores artifacts as rows of encrypted chunks, so that no server has to hold an entire file in memory.</summary>
+internal sealed class ArtifactStore(DatabaseExecutor database, StoredFileCipher cipher, TimeProvider time) : IArtifactStore
 {
     private const string SelectUsedBytesSql =
         "SELECT coalesce(sum(size) FILTER (WHERE session_id = $2), 0)::bigint, coalesce(sum(size), 0)::bigint FROM kept_files WHERE tenant_id = $1";
@@ -32,66 +33,23 @@ internal sealed class ArtifactStore(DatabaseExecutor database, TimeProvider time
             UPDATE kept_files SET stored = stored + $5
             WHERE session_id = $1 AND sha256 = $2 AND worker_id = $3 AND stored = $4 AND stored + $5 <= size AND NOT is_whole RETURNING stored
         ), piece AS (
-            INSERT INTO kept_file_pieces (session_id, sha256, at, content) SELECT $1, $2, $4, $6 FROM next
+            INSERT INTO kept_file_pieces (session_id, sha256, at, content, header) SELECT $1, $2, $4, $6, $7 FROM next
         )
         SELECT coalesce((SELECT stored FROM next), f.stored), f.is_whole
         FROM kept_files f WHERE f.session_id = $1 AND f.sha256 = $2 AND f.worker_id = $3
         """;
 
     private const string SelectChunkSql = """
-        SELECT at, content FROM kept_file_pieces WHERE session_id = $1 AND sha256 = $2 AND at <= $3 ORDER BY at DESC LIMIT 1
+        SELECT at, content, header FROM kept_file_pieces WHERE session_id = $1 AND sha256 = $2 AND at <= $3 ORDER BY at DESC LIMIT 1
         """;
+
+    private const string SelectTenantSql = "SELECT tenant_id FROM kept_files WHERE session_id = $1 AND sha256 = $2";
 
     private const string MarkCompleteSql = "UPDATE kept_files SET is_whole = true WHERE session_id = $1 AND sha256 = $2 AND stored = size";
 
     private const string GiveUpFileSql = """
         UPDATE kept_files SET began_at = '-infinity' WHERE session_id = $1 AND sha256 = $2 AND worker_id = coalesce($3, worker_id) AND NOT is_whole
         """;
-
-    // Longer than any worker keeps trying to upload a file.
-    private static readonly TimeSpan IncompleteUploadLifetime = TimeSpan.FromDays(1);
-
-    // Artifacts of runs under a retention hold never expire.
-    private const string MarkExpiredSql = """
-        UPDATE kept_files f SET is_whole = false, began_at = '-infinity' WHERE f.is_whole AND f.began_at < $1 AND NOT EXISTS (
-            SELECT FROM retention_holds h JOIN execution_sessions s ON s.session_id = f.session_id
-            WHERE h.tenant_id = f.tenant_id AND (h.kind, h.subject) IN (('run', s.session_id::text), ('ticket', s.ticket_id)))
-        """;
-
-    private const int ChunkDeleteBatchSize = 128;
-
-    private static readonly string DeleteExpiredChunksSql = $"""
-        DELETE FROM kept_file_pieces WHERE ctid = ANY (ARRAY(
-            SELECT p.ctid FROM kept_files f JOIN kept_file_pieces p USING (session_id, sha256)
-            WHERE NOT f.is_whole AND f.began_at < $1 LIMIT {ChunkDeleteBatchSize}))
-        """;
-
-    private const string DeleteExpiredFilesSql = """
-        DELETE FROM kept_files f WHERE NOT f.is_whole AND f.began_at < $1
-            AND NOT EXISTS (SELECT FROM kept_file_pieces p WHERE p.session_id = f.session_id AND p.sha256 = f.sha256)
-        """;
-
-    /// <summary>Deletes expired artifacts, artifacts whose run output has been removed, and abandoned uploads.</summary>
-    /// <param name="lifetime">The maximum age of an artifact, or null to keep it as long as the run's output.</param>
-    internal async Task<int> DeleteExpiredAsync(TimeSpan? lifetime, CancellationToken cancellationToken)
-    {
-        var now = time.GetUtcNow();
-        if (lifetime is { } maxAge)
-            await database.ExecuteBatchAsync(cancellationToken, DatabaseExecutor.CreateCommand(MarkExpiredSql, (now - maxAge).UtcDateTime));
-        return await DeleteUnfinishedAsync((now - IncompleteUploadLifetime).UtcDateTime, cancellationToken);
-    }
-
-    /// <summary>Deletes the uploads that began before the cutoff, and those that were given up.</summary>
-    internal async Task<int> DeleteUnfinishedAsync(DateTime cutoff, CancellationToken cancellationToken)
-    {
-        while (await database.ExecuteBatchAsync(
-            cancellationToken, DatabaseExecutor.CreateCommand(DeleteExpiredChunksSql, cutoff)) == ChunkDeleteBatchSize)
-        {
-            // Each batch is deleted in its own transaction.
-        }
-
-        return await database.ExecuteBatchAsync(cancellationToken, DatabaseExecutor.CreateCommand(DeleteExpiredFilesSql, cutoff));
-    }
 
     public Task<(long OfRun, long OfAll)> GetUsedBytesAsync(TenantId tenant, SessionId session, CancellationToken cancellationToken) =>
         database.QueryAsSystemAsync(
@@ -108,17 +66,25 @@ internal sealed class ArtifactStore(DatabaseExecutor database, TimeProvider time
                 limits.MaxFileBytes, limits.MaxSessionBytes, limits.MaxTenantBytes),
             ReadUploadStatusAsync);
 
-    public Task<ArtifactUploadStatus?> AppendChunkAsync(
-        SessionId session, string sha256, WorkerId worker, long offset, ReadOnlyMemory<byte> chunk, CancellationToken cancellationToken) =>
-        database.QueryAsSystemAsync(
-            DatabaseExecutor.CreateCommand(AppendChunkSql, session.Value, sha256, worker.Value, offset, (long)chunk.Length, chunk.ToArray()),
+    public async Task<ArtifactUploadStatus?> AppendChunkAsync(
+        SessionId session, string sha256, WorkerId worker, long offset, ReadOnlyMemory<byte> chunk, CancellationToken cancellationToken)
+    {
+        var tenant = await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(SelectTenantSql, session.Value, sha256),
+            static async (rows, token) => await rows.ReadAsync(token) ? rows.GetString(0) : null,
+            cancellationToken);
+        if (tenant is null) return null;
+        var (header, content) = await cipher.EncryptAsync(StoredFileCipher.GetArtifactAddress(new(new(tenant), session, sha256), offset), chunk);
+        return await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(AppendChunkSql, session.Value, sha256, worker.Value, offset, (long)chunk.Length, content, header),
             ReadUploadStatusAsync,
             cancellationToken);
+    }
 
     public async Task<bool> CompleteUploadAsync(ArtifactId file, CancellationToken cancellationToken)
     {
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        for (long offset = 0; await LoadChunkAsync(file, offset, cancellationToken) is { Length: > 0 } chunk; offset += chunk.Length)
+        for (long offset = 0; await ReadChunkAsync(file, offset, cancellationToken) is { Length: > 0 } chunk; offset += chunk.Length)
             digest.AppendData(chunk.Span);
         var digestMatches = Convert.ToHexStringLower(digest.GetHashAndReset()) == file.Sha256;
         if (digestMatches)
@@ -131,7 +97,7 @@ internal sealed class ArtifactStore(DatabaseExecutor database, TimeProvider time
     public async Task DiscardUploadAsync(SessionId session, string sha256, WorkerId? worker, CancellationToken cancellationToken)
     {
         await database.ExecuteBatchAsync(cancellationToken, DatabaseExecutor.CreateCommand(GiveUpFileSql, session.Value, sha256, worker?.Value));
-        await DeleteUnfinishedAsync(DateTime.UnixEpoch, cancellationToken);
+        await new ArtifactCleaner(database, time).DeleteUnfinishedAsync(DateTime.UnixEpoch, cancellationToken);
     }
 
     public Task<long?> GetSizeAsync(ArtifactId file, CancellationToken cancellationToken) => database.QueryAsTenantAsync(
@@ -142,26 +108,20 @@ internal sealed class ArtifactStore(DatabaseExecutor database, TimeProvider time
         async (rows, token) => await rows.ReadAsync(token) ? rows.GetInt64(0) : (long?)null,
         cancellationToken);
 
-    public Task<ReadOnlyMemory<byte>> ReadChunkAsync(ArtifactId file, long offset, CancellationToken cancellationToken) =>
-        database.QueryAsTenantAsync(
-        file.Tenant,
-        DatabaseExecutor.CreateCommand(SelectChunkSql, file.Session.Value, file.Sha256, offset),
-        (rows, token) => ReadChunkFromOffsetAsync(rows, offset, token),
-        cancellationToken);
-
-    private Task<ReadOnlyMemory<byte>> LoadChunkAsync(ArtifactId file, long offset, CancellationToken cancellationToken) =>
-        database.QueryAsSystemAsync(
-        DatabaseExecutor.CreateCommand(SelectChunkSql, file.Session.Value, file.Sha256, offset),
-        (rows, token) => ReadChunkFromOffsetAsync(rows, offset, token),
-        cancellationToken);
-
-    private static async Task<ReadOnlyMemory<byte>> ReadChunkFromOffsetAsync(NpgsqlDataReader rows, long offset, CancellationToken cancellationToken)
+    public async Task<ReadOnlyMemory<byte>> ReadChunkAsync(ArtifactId file, long offset, CancellationToken cancellationToken)
     {
-        if (!await rows.ReadAsync(cancellationToken)) return default;
-        var (chunkStart, content) = (rows.GetInt64(0), (byte[])rows.GetValue(1));
-        return offset - chunkStart < content.Length ? content.AsMemory((int)(offset - chunkStart)) : default;
+        var command = DatabaseExecutor.CreateCommand(SelectChunkSql, file.Session.Value, file.Sha256, offset);
+        var piece = await database.QueryAsTenantAsync(file.Tenant, command, ReadPieceAsync, cancellationToken);
+        if (piece is null || offset - piece.Start >= piece.Content.Length) return default;
+        await cipher.DecryptAsync(StoredFileCipher.GetArtifactAddress(file, piece.Start), piece.Header, piece.Content);
+        return piece.Content.AsMemory((int)(offset - piece.Start));
     }
+
+    private static async Task<Piece?> ReadPieceAsync(NpgsqlDataReader rows, CancellationToken cancellationToken) =>
+        await rows.ReadAsync(cancellationToken) ? new Piece(rows.GetInt64(0), (byte[])rows.GetValue(1), rows.GetValue(2) as byte[]) : null;
 
     private static async Task<ArtifactUploadStatus?> ReadUploadStatusAsync(NpgsqlDataReader rows, CancellationToken cancellationToken) =>
         await rows.ReadAsync(cancellationToken) ? new ArtifactUploadStatus(rows.GetInt64(0), rows.GetBoolean(1)) : null;
+
+    private sealed record Piece(long Start, byte[] Content, byte[]? Header);
 }

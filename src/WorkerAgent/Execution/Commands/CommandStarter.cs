@@ -7,6 +7,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution.Folders;
+using Cavra.Actors.WorkerAgent.Execution.Piping;
 using Cavra.Actors.WorkerAgent.Hosts.Connections;
 using Cavra.Actors.WorkerAgent.Journal;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -28,7 +29,7 @@ internal sealed class CommandStarter(
     /// <summary>Returns the started command, or else the reason why it did not run.</summary>
     /// <param name="scratch">Holds the command's copy of the step's folder. Dispose it after the command has ended.</param>
     internal async Task<(StartedCommand? Started, StepExecutionResult? Failure)> StartAsync(
-        CommandInvocation invocation, ScratchDirectory scratch, CancellationToken cancellationToken)
+        CommandInvocation invocation, ScratchDirectory scratch, PipedInputFeeder input, CancellationToken cancellationToken)
     {
         var step = invocation.Step;
         var host = invocation.Host;
@@ -60,7 +61,8 @@ internal sealed class CommandStarter(
             else
             {
                 request = await AddFolderMountAsync(request, launch, step, scratch, cancellationToken);
-                process = await launcher.StartSandboxAsync(request, cancellationToken);
+                process = await launcher.StartSandboxAsync(input.AddTo(request, step), cancellationToken);
+                input.Start(process);
             }
         }
         catch (Exception error) when (ToStartFailure(error, step, host, cancellationToken) is { } failure)

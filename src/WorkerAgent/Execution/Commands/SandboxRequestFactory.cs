@@ -26,6 +26,10 @@ internal sealed class SandboxRequestFactory(string label)
         };
     }
 
+    /// <summary>Piped input is encrypted on disk, so <see cref="Piping.PipedInputFeeder"/> adds it instead.</summary>
+    private static ImmutableArray<ReadOnlyMount> ListFileMounts(StepExecution step) =>
+        [.. step.Files.Where(file => !file.Input.IsPiped).Select(file => new ReadOnlyMount(file.SourcePath, file.Input.Path))];
+
     private SandboxRequest CreateBaseRequest(StepExecution step, ConnectorLaunch launch, ResolvedNetworkTargets network) =>
         new()
         {
@@ -50,7 +54,7 @@ internal sealed class SandboxRequestFactory(string label)
             BackgroundProgram = launch.BackgroundProgram,
             Label = label,
             View = launch.View,
-            ReadOnlyMounts = launch.Marks is null ? [.. step.Files.Select(file => new ReadOnlyMount(file.SourcePath, file.Input.Path))] : [],
+            ReadOnlyMounts = launch.Marks is null ? ListFileMounts(step) : [],
             Files = launch.Files,
             Services = launch.Services,
             HasInput = launch.InputScript is not null && launch.Connection is null,

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Hosts.Commands;
@@ -34,11 +35,12 @@ internal sealed class StepFileSender(RunningCommand running, Stream output)
             {
                 await _requests.WaitAsync(cancellationToken);
                 var file = running.Step.Files.FirstOrDefault(candidate => candidate.Input == requested) ?? throw new FileNotFoundException();
-                await using var content = File.OpenRead(file.SourcePath);
+                await using var content = file.OpenContent();
                 await content.CopyToAsync(input, cancellationToken);
             }
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ObjectDisposedException or OperationCanceledException
+            or CryptographicException)
         {
             // The script discards a file that ends early, and its result has the cause.
             await input.DisposeAsync();

@@ -51,8 +51,8 @@ internal sealed class PreviewContentReader(ISandboxLauncher launcher, StepExecut
 
         if (step.Files.FirstOrDefault(candidate => candidate.Input.Path == path) is { } input)
         {
-            using var content = File.OpenRead(input.SourcePath);
-            return AddContent(file, content);
+            using var content = input.OpenContent();
+            return AddContent(file, content, input.Input.Size);
         }
 
         if (step.Files.LastOrDefault(candidate => candidate.Input.Input == InputFile.StepFolderInputName) is { } folder)
@@ -61,7 +61,7 @@ internal sealed class PreviewContentReader(ISandboxLauncher launcher, StepExecut
             while (archive.GetNextEntry() is { } entry)
             {
                 if (entry.EntryType == TarEntryType.RegularFile && Path.GetFullPath(entry.Name, StepFolder.CopyPath) == path)
-                    return AddContent(file with { Mode = entry.Mode }, entry.DataStream ?? Stream.Null);
+                    return AddContent(file with { Mode = entry.Mode }, entry.DataStream ?? Stream.Null, entry.Length);
             }
         }
 
@@ -97,11 +97,11 @@ internal sealed class PreviewContentReader(ISandboxLauncher launcher, StepExecut
         return await isComplete ? output.ToArray() : null;
     }
 
-    private static HostFile AddContent(HostFile file, Stream source)
+    private static HostFile AddContent(HostFile file, Stream source, long size)
     {
-        if (source.Length > MaxShownBytes)
+        if (size > MaxShownBytes)
             return file with { Digest = Convert.ToHexStringLower(SHA256.HashData(source)) };
-        var content = new byte[source.Length];
+        var content = new byte[size];
         source.ReadExactly(content);
         return file with { Content = content, Digest = HostFile.ComputeDigest(content) };
     }

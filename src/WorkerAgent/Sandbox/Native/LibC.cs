@@ -8,6 +8,7 @@ namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 /// </summary>
 internal static partial class LibC
 {
+    internal const int OpenWriteOnly = 1;
     internal const int OpenReadWrite = 2;
     internal const int CloseOnExec = 0x80000;
     internal const int NonBlocking = 0x800;
@@ -27,6 +28,9 @@ internal static partial class LibC
 
     [LibraryImport(Library, EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int Open(string path, int flags);
+
+    [LibraryImport(Library, EntryPoint = "mkfifo", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial int MakeFifo(string path, uint mode);
 
     [LibraryImport(Library, EntryPoint = "close", SetLastError = true)]
     internal static partial int Close(int fd);

@@ -149,6 +149,12 @@ internal sealed record FolderFields : IApiRequest, IValidatableObject
     [Required, Hex(64), Description("The SHA-256 digest of the archive, in lowercase hex")]
     public string Sha256 { get; init; } = "";
 
+    [Name(UploadedFile.IdLength), Description("The ID of the archive in PUT /api/v1/uploads/{id}. Omit it for a stored archive")]
+    public string? Id { get; init; }
+
+    [Range(1, FileCopy.MaxBytes), Description("With 'id', the archive's size in bytes")]
+    public int? Size { get; init; }
+
     [Name(64), Description("The Git commit that the directory is checked out at")]
     public string? Commit { get; init; }
 
@@ -162,7 +168,11 @@ internal sealed record FolderFields : IApiRequest, IValidatableObject
     {
         if (Name is not null && !InputFile.IsValidFileName(Name)) yield return new("must be a name without slashes", ["name"]);
         if (Commit is not null && !Commit.All(char.IsAsciiHexDigitLower)) yield return new("must be a commit ID in lowercase hex", ["commit"]);
+        if (Id is not null && !UploadedFile.IsValidId(Id)) yield return new($"must be {UploadedFile.IdLength} lowercase hex digits", ["id"]);
+        if (Id is not null && Size is null) yield return new("is required with 'id'", ["size"]);
+        if (Id is null && Size is not null) yield return new("requires 'id'", ["size"]);
     }
 
-    public CommandFolder ToFolder() => new(Name ?? "", Sha256) { Commit = Commit, Uncommitted = Uncommitted, Omitted = Omitted };
+    public CommandFolder ToFolder() =>
+        new(Name ?? "", Sha256) { UploadId = Id, Size = Size ?? 0, Commit = Commit, Uncommitted = Uncommitted, Omitted = Omitted };
 }

@@ -17,6 +17,8 @@ internal static class FileReceiveScript
 
     private static string Build(InputFile file, CommandOutputMarkers marks, bool checksHash)
     {
+        if (file.IsPiped)
+            return PipedInputScript.Build(file, marks, checksHash);
         var name = file.Path[InputFile.Folder.Length..];
         var path = $"\"$cavra_files{name}\"";
         var size = file.Size.ToString(CultureInfo.InvariantCulture);

@@ -60,9 +60,11 @@ internal static class RemoteScriptBuilder
     public static string BuildScript(
         StepCommand command, string workingDirectory, CommandOutputMarkers marks, string? receiveFiles = null, PrivilegeEscalation? become = null,
         InputFile? folder = null, bool loadsProfile = false, bool readsInput = false, AdHocShellScript? adHoc = null, string? guardEntry = null,
-        string? sudoStart = null, string? hooks = null, string? searchCheck = null)
+        string? sudoStart = null, string? hooks = null, string? searchCheck = null, bool hasPipedInput = false)
     {
         var hasFiles = receiveFiles is not null;
+        var removeFiles = hasPipedInput ? PipedInputScript.RemoveFiles : RemoveDirScript;
+        var cleanUp = hasFiles ? removeFiles : "";
         var changeDirectory = BuildChangeDirectory(workingDirectory, hasFolder: folder is not null);
         var begin = QuoteForShell(marks.Begin.TrimEnd('\n'));
         var script = new StringBuilder("{\n").Append(guardEntry);
@@ -78,13 +80,13 @@ internal static class RemoteScriptBuilder
             script.Append(hasFiles && become.Account != "root" ? GrantReadScript : "")
                 .Append(EscalationScriptBuilder.BuildProgramLookup(become, QuoteForShell(command.Argv[0])));
         else if (!readsInput)
-            AppendWatcher(script, hasFiles);
+            AppendWatcher(script, cleanUp);
         // Load the profile before the secrets, so that it can neither read nor override them.
         if (loadsProfile)
-            script.Append(LoginProfileScript.Build(marks, hasFiles ? RemoveDirScript : ""));
+            script.Append(LoginProfileScript.Build(marks, cleanUp));
         if (sudoStart is not null)
             script.Append(TypedSudoScript.ExtendPath);
-        script.Append(adHoc?.BuildCheck(hasFiles ? RemoveDirScript : ""));
+        script.Append(adHoc?.BuildCheck(cleanUp));
         script.Append(hooks).Append(SecretsMarker);
         script.Append("printf '%s\\n' ").Append(begin).Append("; printf '%s\\n' ").Append(begin).Append(" >&2\n");
         if (become is null)
@@ -93,7 +95,7 @@ internal static class RemoteScriptBuilder
                 .Append(readsInput ? "\n) 3<&-\ncavra_status=$?\n" : "\n) </dev/null 3<&-\ncavra_status=$?\nkill $cavra_watcher 2>/dev/null\n");
         else
             script.Append(EscalationScriptBuilder.BuildRunCommand(become, workingDirectory, changeDirectory, QuoteArguments(command, hasFiles)));
-        script.Append(hasFiles ? RemoveDirScript : "");
+        script.Append(cleanUp);
         script.Append(guardEntry is null ? "" : GuardScript.ReportExit);
         script
             .Append("printf '%s' ")
@@ -112,11 +114,11 @@ internal static class RemoteScriptBuilder
         return $"{{\n{BuildChangeDirectory(workingDirectory, hasFolder: false)}{run}\n}} </dev/null";
     }
 
-    private static void AppendWatcher(StringBuilder script, bool hasFiles)
+    private static void AppendWatcher(StringBuilder script, string cleanUp)
     {
         // The watcher exits on SIGTERM without killing anything, so that processes that the command intentionally leaves running survive.
         script.Append("( trap 'exit 0' TERM; while read -r cavra_line; do :; done; trap '' TERM; kill -TERM 0; sleep ").Append(KillAfterSeconds);
-        script.Append("; ").Append(hasFiles ? RemoveDirScript : "").Append("kill -KILL 0 ) <&3 >/dev/null 2>&1 &\ncavra_watcher=$!\n");
+        script.Append("; ").Append(cleanUp).Append("kill -KILL 0 ) <&3 >/dev/null 2>&1 &\ncavra_watcher=$!\n");
     }
 
     /// <summary>Quotes any text as a single POSIX shell word.</summary>

@@ -190,7 +190,7 @@ internal sealed class StepBinder(CompileRequest request, InputValidationResult c
             .ToHashSet(StringComparer.Ordinal);
         ImmutableArray<InputFile> files = [.. checkedInputs.Files.Where(f => referencedNames.Contains(f.Input))];
         if (step.Folder is { Sha256: not null } folder)
-            files = files.Add(folder.ToInputFile());
+            files = files.Add(folder.ToInputFile() with { UploadId = step.TypedFolder?.UploadId });
         if (step.Input is { } input)
             files = files.Add(input.ToFile());
         return files.IsEmpty ? default : files;

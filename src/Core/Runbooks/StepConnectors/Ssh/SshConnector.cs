@@ -119,7 +119,8 @@ public sealed class SshConnector : StepConnector
             guardEntry: call.IsGuarded ? GuardScript.BuildEntry(call.Step) : null,
             sudoStart: call.SudoCredential is null ? null : TypedSudoScript.BuildStart(command),
             hooks: PromptHooks.BuildExport(call),
-            searchCheck: SearchCheckScript.Build(call));
+            searchCheck: SearchCheckScript.Build(call),
+            hasPipedInput: files.Any(file => file.IsPiped));
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>().Concat(call.SecretVariables);
         return GetRequiredHost(call).Certificate
             ? CertificateScriptBuilder.BuildScript(
