@@ -81,6 +81,7 @@ public sealed class WrappedCloudTests(CloudInstallationFixture fixture) : IAsync
         SortLines(actual.Output.Replace(_program.Name, plain.Name, StringComparison.Ordinal)).ShouldBe(SortLines(expected.Output), $"seed {seed}");
         (await ReadBucketAsync(_program.Name)).ShouldBe(await ReadBucketAsync(plain.Name), $"seed {seed}");
         expected.Output.ShouldMention("upload: ./o.csv");
+        string.Concat(_program.Requests.Select(request => request.ToJsonString())).ShouldContain("upload_id");
 
         // The AWS CLI transfers the files of one call in parallel.
         static string SortLines(string output) =>
