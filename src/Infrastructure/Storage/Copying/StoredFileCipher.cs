@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.Copying;
 
-/// <summary>Encrypts the rows of input files and artifacts. It throws if it cannot, so that nobody takes an unreadable file for a missing one.</summary>
+/// <summary>Encrypts input files and artifacts. It throws if it cannot, so that an unreadable file is not taken for a missing one.</summary>
 internal sealed class StoredFileCipher(IChunkCipher cipher)
 {
     internal static ChunkAddress GetInputAddress(TenantId tenant, string sha256, int offset) => new(tenant, $"input-files/{sha256}", offset);

@@ -7,7 +7,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Piping;
 
-/// <summary>Gives one command on the worker its piped input: as a file in the sandbox's memory if it is small, and otherwise through a pipe.</summary>
+/// <summary>Gives one command on the worker its piped input: as a file in memory if it is small, and otherwise through a pipe.</summary>
 internal sealed class PipedInputFeeder : IDisposable
 {
     private const UnixFileMode PipeMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
