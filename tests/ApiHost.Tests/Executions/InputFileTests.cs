@@ -93,7 +93,7 @@ public sealed class InputFileTests(ApiFixture fixture)
         var sha256 = Convert.ToHexStringLower(SHA256.HashData(archive));
         var folder = new { name = "files", id = new string('c', 32), size = archive.Length, sha256 };
         Task<TestApiResponse> StartAsync(object sent, string? rollback = null) => tenant.Operator.PostAsync(
-            "/api/v1/commands", new { command = "cat a", ticket_id = "INC-U", folder = sent, rollback });
+            "/api/v1/commands", new { command = "cat a", ticket_id = "INC-U", environment = "dev", folder = sent, rollback });
 
         (await StartAsync(folder)).Text.ShouldContain("no_such_file");
         var path = $"/api/v1/uploads/{folder.id}";
