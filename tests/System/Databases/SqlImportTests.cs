@@ -74,15 +74,15 @@ public sealed partial class SqlImportTests(DatabaseInstallationFixture fixture)
         using var db = new DbaDatabase(fixture, isMariaDb ? await fixture.GetMariaDbAsync() : null);
         await db.CreateAsync(People.Replace("text", isMariaDb ? "text CHARSET utf8mb4" : "text", StringComparison.Ordinal));
         await fixture.RunAsync("db", "edit", db.Name, "--allow-previews");
-        // The rows span two chunks, which part within a character.
-        var rows = Enumerable.Range(100_000, 12_000).Select(id => $"{id},{new string('€', 62)},n\r\n");
+        // The rows span two chunks, which are split within a character. Some parts of the text would end within a surrogate pair.
+        var rows = Enumerable.Range(100_000, 12_000).Select(id => $"{id},{new string('€', 54)}😀😀😀😀😀😀,n\r\n");
 
         var (run, review) = await RequestAsync(db, $@"\copy people FROM '{await WriteFileAsync(string.Concat(rows), new UTF8Encoding(false))}' CSV");
         await ApproveAsync(run);
 
         review.ShouldMatch("12,?000 rows");
         review.ShouldContain("no automatic undo");
-        (await db.AdministerAsync("SELECT count(*) FROM people WHERE char_length(name) = 62 AND note = 'n'")).ShouldBe("12000");
+        (await db.AdministerAsync("SELECT count(*) FROM people WHERE char_length(name) = 60 AND note = 'n'")).ShouldBe("12000");
     }
 
     [Fact]
@@ -100,6 +100,7 @@ public sealed partial class SqlImportTests(DatabaseInstallationFixture fixture)
         await fixture.RunAsync("db", "edit", db.Name, "--allow-previews=false");
 
         (await FailAsync("1,Zoë,b\n")).ShouldContain("ENCODING 'WIN1252'");
+        (await FailAsync("1,a,Zoë")).ShouldContain("ENCODING 'WIN1252'");
         (await FailAsync("1,a,b\n2,\"c,d\n")).ShouldMention("line 2 ... never closed");
         (await FailAsync("1,a,b\n\n")).ShouldMention("line 2 ... empty line");
         var (run, review) = await RequestAsync(db, $@"\copy people FROM '{await WriteFileAsync(Excel, Encoding.UTF8)}' CSV HEADER");

@@ -26,9 +26,14 @@ public static class TextFileDecoder
     /// <summary>Replaces invalid bytes. Use it only to search a file that may not be text, and never pass on the result.</summary>
     public static string DecodeLossy(ReadOnlySpan<byte> bytes) => Read(bytes, Encoding.UTF8);
 
+    /// <summary>Opens a file that is too large for memory. The reader throws <see cref="DecoderFallbackException"/> at invalid UTF-8.</summary>
+    public static StreamReader OpenReader(Stream file) => OpenReader(file, StrictUtf8);
+
+    private static StreamReader OpenReader(Stream file, Encoding encoding) => new(file, encoding, detectEncodingFromByteOrderMarks: true);
+
     private static string Read(ReadOnlySpan<byte> bytes, Encoding encoding)
     {
-        using var reader = new StreamReader(new MemoryStream(bytes.ToArray()), encoding, detectEncodingFromByteOrderMarks: true);
+        using var reader = OpenReader(new MemoryStream(bytes.ToArray()), encoding);
         return reader.ReadToEnd();
     }
 

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Databases.Imports;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Databases.Rows;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Hosts.Copying;
@@ -13,6 +13,8 @@ namespace Cavra.Actors.WorkerAgent.Databases.Imports;
 /// <param name="change">The step that has the upload.</param>
 internal sealed class ImportFile(StepExecution step, PlannedStep change, SqlImport import)
 {
+    private const int PartLength = 32 * 1024;
+
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     internal SqlImport Import => import;
@@ -50,45 +52,34 @@ internal sealed class ImportFile(StepExecution step, PlannedStep change, SqlImpo
         var upload = change.Copy?.Upload ?? throw new ImportException("the step has no file to import");
         await using var chunks = UploadReader.ReadChunksAsync(step.CopyChunks!.ForStep(change.Number), upload, cancellationToken)
             .GetAsyncEnumerator(cancellationToken);
-        Decoder? decoder = null;
-        var remaining = upload.Size;
-        while (await TryLoadAsync(chunks))
-        {
-            var isFirst = decoder is null;
-            decoder ??= DetectEncoding(chunks.Current).GetDecoder();
-            remaining -= chunks.Current.Length;
-            var text = Decode(decoder, chunks.Current, isLast: remaining == 0);
-            yield return isFirst && text.StartsWith('\uFEFF') ? text[1..] : text;
-        }
+        await using var file = new ImportStream(chunks);
+        using var reader = Encoding.Equals(StrictUtf8)
+            ? TextFileDecoder.OpenReader(file)
+            : new StreamReader(file, Encoding, detectEncodingFromByteOrderMarks: false);
+        var buffer = new char[PartLength + 1];
+        while (await ReadPartAsync(reader, buffer, cancellationToken) is { Length: > 0 } text)
+            yield return text;
     }
 
-    private static async Task<bool> TryLoadAsync(IAsyncEnumerator<byte[]> chunks)
+    /// <summary>Returns an empty text at the end of the file.</summary>
+    private static async Task<string> ReadPartAsync(StreamReader reader, char[] buffer, CancellationToken cancellationToken)
     {
         try
         {
-            return await chunks.MoveNextAsync();
-        }
-        catch (OrchestratorClientException error)
-        {
-            throw new ImportException($"cannot load the file: {error.Message}");
-        }
-    }
+            var length = await reader.ReadBlockAsync(buffer.AsMemory(0, PartLength), cancellationToken);
 
-    private static string Decode(Decoder decoder, byte[] chunk, bool isLast)
-    {
-        try
-        {
-            var characters = new char[decoder.GetCharCount(chunk, isLast)];
-            return new(characters, 0, decoder.GetChars(chunk, characters, isLast));
+            // Unlike a block, this read reports an incomplete character at the end of the file.
+            if (length == 0)
+                return await reader.ReadToEndAsync(cancellationToken);
+
+            // Each part is encoded again on its own, so it must not end within a surrogate pair.
+            if (char.IsHighSurrogate(buffer[length - 1]))
+                length += await reader.ReadBlockAsync(buffer.AsMemory(length, 1), cancellationToken);
+            return new(buffer, 0, length);
         }
         catch (DecoderFallbackException)
         {
             throw new ImportException("the file is not UTF-8. Save it as UTF-8, or name its encoding, as in ENCODING 'WIN1252'");
         }
     }
-
-    /// <summary>Excel and PowerShell save UTF-16 with a byte order mark.</summary>
-    private Encoding DetectEncoding(byte[] start) => Encoding.Equals(StrictUtf8) && start is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]
-        ? new UnicodeEncoding(bigEndian: start[0] == 0xFE, byteOrderMark: false, throwOnInvalidBytes: true)
-        : Encoding;
 }
