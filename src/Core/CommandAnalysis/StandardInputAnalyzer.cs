@@ -131,6 +131,7 @@ public static class StandardInputAnalyzer
 
     private static InputUse? ClassifyByOptions(string program, string[] arguments) => (program, arguments) switch
     {
+        ("aws" or "gcloud" or "gsutil", _) when arguments.SkipWhile(word => word != "-").Any(IsBucketUrl) => InputUse.Certain,
         ("dd", _) => arguments.Any(word => word.StartsWith("if=", StringComparison.Ordinal)) ? InputUse.Unlikely : InputUse.Certain,
         ("psql", _) when arguments.Any(word => word == "-" || word.Contains("stdin", StringComparison.OrdinalIgnoreCase)) => InputUse.Certain,
         ("psql", _) => HasOption(arguments, "cflV", "--command", "--file", "--list", "--version") ? InputUse.Unlikely : InputUse.Certain,
@@ -143,6 +144,8 @@ public static class StandardInputAnalyzer
         ("docker" or "podman", _) when arguments.Contains("load") && !HasOption(arguments, "i", "--input") => InputUse.Possible,
         _ => null,
     };
+
+    private static bool IsBucketUrl(string word) => word.Split("://")[0] is "s3" or "gs";
 
     /// <summary>The found files are the arguments of the program, so a filter reads those.</summary>
     private static InputUse ClassifyFind(string[] arguments) => arguments.Zip(arguments.Skip(1))

@@ -112,7 +112,8 @@ public sealed class DoCommandStreamTests
     [Theory]
     [InlineData("tee app.conf", false, "late\n", "tee app.conf")]
     [InlineData("./import", true, "late\n", "./import")]
-    [InlineData("./import", true, null, null)]
+    [InlineData("tee app.conf", false, null, null)]
+    [InlineData("aws s3 cp - s3://backups/latest", false, "late\n", "aws s3 cp - s3://backups/latest")]
     [InlineData("./import", false, null, "./import")]
     [InlineData("sudo systemctl restart shop", true, null, "sudo systemctl restart shop")]
     public async Task Do_SilentPipe_WaitsOnlyIfTheCommandNeedsIt(string command, bool hasProducer, string? input, string? sent)
@@ -139,6 +140,39 @@ public sealed class DoCommandStreamTests
         (api.Requests.IsEmpty ? null : ReadSentCommand(api)).ShouldBe(sent);
         (api.Requests.SingleOrDefault(request => request.Method == "PUT")?.Body).ShouldBe(input);
         api.Requests.Any(request => request.Body.Contains("\"stdin\"", StringComparison.Ordinal)).ShouldBe(input is not null);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("header\n")]
+    public async Task Do_ProducerThatIsSilentForHours_StillDeliversItsInput(string start)
+    {
+        await using var api = await StartApiAsync("");
+        var pipe = new Pipe();
+        var time = new ManualTimeProvider();
+        var started = time.GetUtcNow();
+        var waited = TimeSpan.Zero;
+        using var cli = new CliTestHarness(api) { PipedInput = pipe.Reader.AsStream(), HasInputProducer = HasProducer, Time = time };
+        if (start.Length > 0)
+            await pipe.Writer.WriteAsync(Encoding.UTF8.GetBytes(start), TestContext.Current.CancellationToken);
+
+        var exit = cli.RunAsync("do", "--run", "3", "--", "tee app.conf");
+        await new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(10)).UntilAsync(() =>
+        {
+            time.Advance(TimeSpan.FromMinutes(10));
+            return waited > TimeSpan.FromHours(2) || exit.IsCompleted;
+        });
+        await pipe.Writer.WriteAsync("rows\n"u8.ToArray(), TestContext.Current.CancellationToken);
+        await pipe.Writer.CompleteAsync();
+
+        (await exit).ShouldBe(0, cli.Error);
+        api.Requests.Single(request => request.Method == "PUT").Body.ShouldBe(start + "rows\n");
+
+        bool? HasProducer()
+        {
+            waited = time.GetUtcNow() - started;
+            return true;
+        }
     }
 
     [Theory]

@@ -14,8 +14,10 @@ internal sealed class PipedInputReader
     private const int CloseOnExec = 0x80000;
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan UnknownProducerTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan InputTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan StallGrace = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Applies only to a pipe that no running program writes to. A producer such as a dump can take any time.</summary>
+    private static readonly TimeSpan InputTimeout = TimeSpan.FromMinutes(5);
 
     private readonly CliContext _context;
     private readonly Stream _stream;
@@ -57,21 +59,18 @@ internal sealed class PipedInputReader
     {
         try
         {
-            if (!await WaitForFirstReadAsync(IdleTimeout, cancellationToken) && !await WaitForProducerAsync(getUse(), reportWait, cancellationToken))
+            var hasInput = await WaitAsync(FirstRead, IdleTimeout, cancellationToken);
+            if (!hasInput && !await WaitForProducerAsync(getUse(), reportWait, cancellationToken))
                 return null;
             var length = await FirstRead;
             if (length > 0)
-            {
-                var rest = _buffer.AsMemory(length);
-                length += await _stream.ReadAtLeastAsync(rest, rest.Length, throwOnEndOfStream: false, cancellationToken)
-                    .AsTask().WaitAsync(InputTimeout, _context.Time, cancellationToken);
-            }
-
+                length += await FillAsync(_buffer.AsMemory(length), cancellationToken);
             return new(_buffer[..length], length < _buffer.Length ? null : _stream);
         }
         catch (TimeoutException)
         {
-            throw StdinRules.CreateNotDeliveredError($"it did not end within {InputTimeout.TotalMinutes:0} minutes", "Save it to a file first");
+            throw StdinRules.CreateNotDeliveredError(
+                $"it did not end within {InputTimeout.TotalMinutes:0} minutes, and no program is writing to it", "Save it to a file first");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -81,16 +80,24 @@ internal sealed class PipedInputReader
         }
     }
 
+    private async Task<int> FillAsync(Memory<byte> rest, CancellationToken cancellationToken)
+    {
+        var read = _stream.ReadAtLeastAsync(rest, rest.Length, throwOnEndOfStream: false, cancellationToken).AsTask();
+        while (!await WaitAsync(read, InputTimeout, cancellationToken))
+            await CheckProducerAsync(read, cancellationToken);
+        return await read;
+    }
+
     private async Task<bool> WaitForProducerAsync(InputUse use, Action reportWait, CancellationToken cancellationToken)
     {
         var started = _context.Time.GetTimestamp();
-        if (!ShouldWait()) return await WaitForFirstReadAsync(TimeSpan.Zero, cancellationToken);
+        if (!ShouldWait()) return await WaitAsync(FirstRead, TimeSpan.Zero, cancellationToken);
         reportWait();
-        while (!await WaitForFirstReadAsync(IdleTimeout, cancellationToken))
+        while (!await WaitAsync(FirstRead, IdleTimeout, cancellationToken))
         {
             // A producer can write and exit between two checks.
-            if (!ShouldWait()) return await WaitForFirstReadAsync(IdleTimeout, cancellationToken);
-            if (_context.Time.GetElapsedTime(started) >= InputTimeout) throw new TimeoutException();
+            if (!ShouldWait()) return await WaitAsync(FirstRead, IdleTimeout, cancellationToken);
+            if (_context.Time.GetElapsedTime(started) >= InputTimeout) await CheckProducerAsync(FirstRead, cancellationToken);
         }
 
         return true;
@@ -99,12 +106,19 @@ internal sealed class PipedInputReader
             || (use == InputUse.Possible && (_context.HasInputProducer() ?? _context.Time.GetElapsedTime(started) < UnknownProducerTimeout));
     }
 
-    private async Task<bool> WaitForFirstReadAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    /// <exception cref="TimeoutException">The read is still waiting, although no program writes to the pipe.</exception>
+    private async Task CheckProducerAsync(Task read, CancellationToken cancellationToken)
     {
-        await Task.WhenAny(FirstRead, Task.Delay(timeout, _context.Time, cancellationToken));
+        if (_context.HasInputProducer() == false && !await WaitAsync(read, IdleTimeout, cancellationToken))
+            throw new TimeoutException();
+    }
+
+    private async Task<bool> WaitAsync(Task read, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        await Task.WhenAny(read, Task.Delay(timeout, _context.Time, cancellationToken));
         // After a stall of the machine, the timeout can expire before the read has had a chance to run.
-        if (!FirstRead.IsCompleted) await Task.WhenAny(FirstRead, Task.Delay(StallGrace, cancellationToken));
+        if (!read.IsCompleted) await Task.WhenAny(read, Task.Delay(StallGrace, cancellationToken));
         cancellationToken.ThrowIfCancellationRequested();
-        return FirstRead.IsCompleted;
+        return read.IsCompleted;
     }
 }

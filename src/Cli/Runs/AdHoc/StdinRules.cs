@@ -27,7 +27,7 @@ internal static partial class StdinRules
     internal static bool MayReadStdin(string command) => command.AsSpan().ContainsAny("`(<")
         || !CommandSeparatorRegex().Split(command).Where(list => !string.IsNullOrWhiteSpace(list)).All(list => IgnoresInput(list.Split('|')[0]));
 
-    /// <summary>Returns whether an argument stands for standard input, so that running the command without it would store empty data.</summary>
+    /// <summary>Returns whether an argument such as <c>-</c> names standard input. Without input, the command would store empty data.</summary>
     internal static bool NamesStdin(string command) => command.Split(' ').Any(word => IsStdinArgument(word.Trim('\'')));
 
     /// <summary>Refuses input that the command cannot get, or must not.</summary>

@@ -36,11 +36,13 @@ internal sealed record CallContext(CliContext Console, ApiCommandContext Api, Wr
     }
 
     /// <summary>Like <see cref="ReadInputAsync"/>, but leaves the rest of a long input unread.</summary>
-    internal async Task<(PipedData Data, Task<int>? LateInput)> OpenInputAsync(string command, int maxBytes = PipedInputReader.MaxBytes)
+    /// <param name="use">How much the command depends on its input, if the caller knows.</param>
+    internal async Task<(PipedData Data, Task<int>? LateInput)> OpenInputAsync(
+        string command, int maxBytes = PipedInputReader.MaxBytes, InputUse? use = null)
     {
         if (PipedInputReader.StartIfRedirected(Console, maxBytes) is not { } reader)
             return (PipedData.Empty, null);
-        var data = await reader.ReadStartAsync(() => StandardInputAnalyzer.Analyze(command), ReportWait, Api.CancellationToken);
+        var data = await reader.ReadStartAsync(() => use ?? StandardInputAnalyzer.Analyze(command), ReportWait, Api.CancellationToken);
         return data is null ? (PipedData.Empty, reader.FirstRead) : (data, null);
 
         void ReportWait()

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Runs.AdHoc;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Cli.Wrap.Files;
 using Cavra.Actors.Client.Models;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Runbooks.Clouds;
 using Cavra.Actors.Wire;
 
@@ -26,7 +27,7 @@ internal static class CloudDropIn
 
         var command = ShellQuoting.FormatCommand(CloudSettings.CreateCommand(context.Console, cloud, program, arguments));
         var request = new CommandOfHandRequest { Command = command, Target = CloudCommands.ToTarget(cloud.Name) };
-        var (input, lateInput) = named.ReadsInput ? await context.OpenInputAsync(command) : (PipedData.Empty, null);
+        var (input, lateInput) = named.ReadsInput ? await context.OpenInputAsync(command, use: InputUse.Certain) : (PipedData.Empty, null);
         string[] identity = [cloud.Name, context.Console.CurrentDirectory, command];
         var fingerprint = WrappedCall.ComputeFingerprint(context.Settings.Id, identity, await files.HashAsync());
         var folder = new CallFolderUploader(context, files);
