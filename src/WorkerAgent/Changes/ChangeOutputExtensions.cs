@@ -8,10 +8,10 @@ namespace Cavra.Actors.WorkerAgent.Changes;
 internal static class ChangeOutputExtensions
 {
     /// <summary>Writes to the standard output of the invocation's host, and returns the redacted text.</summary>
-    internal static async Task<string> WriteOutputAsync(this CommandInvocation invocation, string text)
+    internal static async Task<string> WriteOutputAsync(this CommandInvocation invocation, string text, string stream = "stdout")
     {
         const int MaxLength = StepExpectationEvaluator.MaxSearchedChars;
-        using var output = new RedactingOutputDecoder("stdout", MaxLength, invocation.Step.Redactor.OpenStream(), invocation.Host?.Name);
+        using var output = new RedactingOutputDecoder(stream, MaxLength, invocation.Step.Redactor.OpenStream(), invocation.Host?.Name);
         using var source = new MemoryStream(Encoding.UTF8.GetBytes(text));
         await invocation.Pump.PumpStreamAsync(source, output);
         return output.GetTail(MaxLength);

@@ -32,6 +32,9 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
     public Task<StepExecutionResult> InspectAsync(CommandInvocation invocation, CancellationToken cancellationToken)
     {
         var step = invocation.Step;
+        if (step.PreviewedStep is { Database.IsDump: true })
+            return RunAsync(invocation, (context, token) => new DumpChecker(context, commands, time).InspectAsync(token), cancellationToken);
+
         var inspection = step.Planned!.Inspection!;
         if (SqlScript.IsCheck(inspection.Command) || !step.Planned.Database!.AllowPreviews || step.ShellStateKey.IsEmpty)
         {
@@ -65,12 +68,16 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
         { IsRollback: false, ApprovedPreview: RowPreview, Planned.Rollback: not { Automatic: true } } => ChangeRowsAsync,
         { IsRollback: false, Planned.OfferedUndo: not null } => SaveIfPossibleAsync,
         { IsRollback: false, Planned.CapturesRows: true, ChangeScope: not { CanRunUnsaved: true } } => ChangeRowsAsync,
-        _ when SqlScript.IsPrecheck(step.Command) => (context, cancellationToken) => new SqlPrechecker(context).CheckAsync(cancellationToken),
+        _ when SqlScript.IsPrecheck(step.Command) => CheckLaterStepsAsync,
         _ when SqlScript.IsCheck(step.Command) => DatabaseChecker.CheckAsync,
         { Planned.Copy.Export: not null } => (context, cancellationToken) => SqlExporter.RunAsync(context, time, cancellationToken),
         { Planned.Database.CanWrite: false } => SqlQueryRunner.RunAsync,
         _ => (context, cancellationToken) => SqlScriptRunner.RunAsync(context, time, cancellationToken),
     };
+
+    private async Task<StepExecutionResult> CheckLaterStepsAsync(DatabaseStepContext context, CancellationToken cancellationToken) =>
+        await new DumpChecker(context, commands, time).FindFailureAsync(cancellationToken)
+        ?? await new SqlPrechecker(context).CheckAsync(cancellationToken);
 
     /// <summary>Previews the rows of a step that has no preview step. A failure is only a warning.</summary>
     private async Task<StepExecutionResult> TryRowsAsync(DatabaseStepContext context, CancellationToken cancellationToken)
@@ -168,7 +175,9 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
         StepExecutionResult result;
         try
         {
-            result = await work(new(invocation, route, connections, results), stop.Token);
+            var context = new DatabaseStepContext(invocation, route, connections, results);
+            await CatalogReadChecker.CheckAsync(context, stop.Token);
+            result = await work(context, stop.Token);
         }
         catch (Exception error) when (error is DbException or OperationCanceledException or OrchestratorClientException or ImportException)
         {

@@ -27,7 +27,7 @@ internal sealed class SqlStatementRunner(DatabaseStepContext context, SqlSession
     /// <summary>The statement that was sent last.</summary>
     internal SqlStatement Current { get; private set; } = new("", []);
 
-    /// <summary>The server's count for that statement, or null if it reports none.</summary>
+    /// <summary>That statement's row count, or null if the server reports none.</summary>
     internal long? RowCount { get; private set; }
 
     /// <summary>Whether that statement was canceled because its result was too large.</summary>

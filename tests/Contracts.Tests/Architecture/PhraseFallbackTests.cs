@@ -10,7 +10,7 @@ public sealed class PhraseFallbackTests
     [
         "TransientErrorDetector", "UsageErrorFormatter", "YamlErrorFormatter", "JsonTreeReader", "PlaybookFailureAnalyzer", "VaultHttpHandler",
         "GitClone", "SandboxFixCatalog", "KubernetesPreviewRecorder.Creation", "StartupErrorFormatter",
-        "SudoDenialDetector", "HostNeedsTracker", "InspectionVerdict", "DatabaseClient", "SqlCallResult",
+        "SudoDenialDetector", "HostNeedsTracker", "InspectionVerdict", "DatabaseClient", "SqlCallResult", "MySqlDumpProgram", "PostgresDumpProgram",
     ];
 
     [Theory]

@@ -1,4 +1,5 @@
 using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Databases;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Previews;
 using Cavra.Actors.Sessions;
@@ -18,8 +19,10 @@ internal sealed class RowPreviews : IPreviewRules
 
     public RunbookStep Restrict(RunbookStep step) => step with { Targets = [] };
 
-    /// <summary>The preview needs the same login as the change.</summary>
-    public PlannedStep Restrict(PlannedStep step) => step;
+    /// <summary>The preview needs the same login as the change. The check of a dump reads no rows, so policy must not see it as a dump.</summary>
+    public PlannedStep Restrict(PlannedStep step) => step.Database is { IsDump: true } database
+        ? step with { Connector = PlannedDatabase.ConnectorName, Database = database with { IsDump = false } }
+        : step;
 
     /// <summary>Typed SQL gets its preview from <see cref="RowChangeDefaults"/>.</summary>
     public bool HasNumberedStep(PlannedStep step, ImmutableArray<DeclaredTool> tools) => false;

@@ -45,10 +45,10 @@ internal sealed class SqlPreviewPlanner : IPreviewPlanner
         && context.EarlierChanges.All(earlier => IsIndependent(step, earlier))
         && !RowChangeDetector.SelectsByClock(step);
 
+    public bool ChecksRead(PlannedStep step) => step.Database is { IsDump: true };
+
     public PlannedStep? PlanPreview(PlannedStep step, PreviewContext context)
     {
-        if (step.Database is { IsDump: true })
-            return null;
         var isSchemaKnown = !context.IsEstimate || context.EarlierChanges.All(KeepsSchema);
         if (CanShowRows(step) && context.CanRead(step.Command))
             return step with { Inspection = new() { Command = step.Command, IsBinding = isSchemaKnown } };
@@ -58,7 +58,7 @@ internal sealed class SqlPreviewPlanner : IPreviewPlanner
     }
 
     /// <summary>Only a step with a number receives secret values.</summary>
-    private static bool CanShowRows(PlannedStep step) => step is { Database.Secrets: null, Loop: null }
+    private static bool CanShowRows(PlannedStep step) => step is { Database: { Secrets: null, IsDump: false }, Loop: null }
         && step.Credentials.All(use => use.SealedValue is null)
         && RowChangeDetector.CanTryUnasked(step);
 

@@ -17,6 +17,9 @@ internal interface IPreviewPlanner
     /// <summary>Returns the change with the preview that precedes its approval, or null if there is nothing to show.</summary>
     PlannedStep? PlanPreview(PlannedStep step, PreviewContext context);
 
+    /// <summary>Returns whether a read gets an estimate too, which tells approvers if it would fail.</summary>
+    bool ChecksRead(PlannedStep step) => false;
+
     /// <summary>Completes a step that is held to its preview.</summary>
     PlannedStep Bind(PlannedStep previewed, RunbookStep source, PlanningRequest request) => previewed;
 }

@@ -82,9 +82,9 @@ internal sealed class SqlPrechecker(DatabaseStepContext context)
         };
     }
 
-    /// <summary>Checks a dump, or counts the rows of an import.</summary>
+    /// <summary>Returns the warning of a dump, or counts the rows of an import.</summary>
     private Task<string> DescribeTransferAsync(PlannedStep step, CancellationToken cancellationToken) => step.Database is { IsDump: true }
-        ? new DumpRunner(context, step.Command, isDownload: step.Copy is not null).CheckAsync(cancellationToken)
+        ? new DumpRunner(context, step.Command, isDownload: step.Copy is not null).FindWarningAsync(cancellationToken)
         : ImportFile.DescribeAsync(context.Invocation.Step, step, cancellationToken);
 
     private async Task<string?> FindProblemAsync(List<PlannedStep> steps, CheckScope scope, CancellationToken cancellationToken)

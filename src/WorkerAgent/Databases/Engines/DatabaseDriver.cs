@@ -22,6 +22,9 @@ internal abstract class DatabaseDriver
     /// <summary>Null unless the engine has <see cref="SqlEngine.Dumps"/>.</summary>
     internal virtual DumpProgram? Dumps => null;
 
+    /// <summary>Null if the server hides nothing from lists of its objects.</summary>
+    internal virtual ICatalogRules? CatalogRules => null;
+
     /// <summary>Whether a change can be run and rolled back only to count its rows.</summary>
     internal virtual bool CanCountRows => false;
 

@@ -23,7 +23,7 @@ internal abstract class StatementAdapter
     /// <summary>Returns a value's UTF-8 text as a stream, or null if it can only be read as a whole.</summary>
     internal virtual Stream? OpenValue(DbDataReader reader, int column, ColumnKind kind) => null;
 
-    /// <summary>Returns the server's count for the statement that the reader has finished, or null if it reports none.</summary>
+    /// <summary>Returns the row count of the statement that the reader has finished, or null if the server reports none.</summary>
     internal virtual long? CountRows(DbDataReader reader) => reader.RecordsAffected < 0 ? null : reader.RecordsAffected;
 
     /// <summary>Returns a note on what the step's queries cannot show, or null.</summary>

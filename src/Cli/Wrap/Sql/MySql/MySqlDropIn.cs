@@ -51,20 +51,11 @@ internal static partial class MySqlDropIn
         await new MySqlScriptReader(script, formatter, arguments.Find("init-command") ?? "").ReadAsync();
         await new MySqlScriptReader(script, formatter, text!) { Delimiter = arguments.Find("delimiter") is [_, ..] given ? given : ";" }.ReadAsync();
         script.Complete(commits: false);
-        if (script.SentEntries.Any(entry => DatabaseListRegex().IsMatch(entry.Sql!)))
-        {
-            context.Notify($"warning: {program} lists only the databases that Cavra's login for {database.Name} can see, so the server may have more. "
-                + "A backup script must name each database.");
-        }
-
         return await new SqlCall(context, database, script).CreateAsync(unreachableExitCode: ExitCodes.Failed);
     }
 
     [GeneratedRegex(@"\A\s*use\s+`?(?<name>[^\s`;]+)", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, Timeout.Infinite)]
     private static partial Regex UseRegex();
-
-    [GeneratedRegex(@"\b(show\s+(databases|schemas)|schemata)\b", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, Timeout.Infinite)]
-    private static partial Regex DatabaseListRegex();
 
     /// <summary>Returns null if standard input is a terminal.</summary>
     private static async Task<string?> ReadInputAsync(CliContext console, ClientScript script)

@@ -42,6 +42,8 @@ internal sealed class PreviewStage(CompileRequest request, List<(PlannedStep Pla
         foreach (var (number, firstStep) in approved)
         {
             var (step, source) = steps[number - 1];
+            if (!step.IsChange)
+                AddReadCheck(step, source, firstStep);
             if (step is not { IsChange: true, EnforceReadOnly: false } || TargetKinds.Find<IPreviewPlanner>(source) is not { } planner)
                 continue;
 
@@ -92,6 +94,14 @@ internal sealed class PreviewStage(CompileRequest request, List<(PlannedStep Pla
         var index = steps.FindIndex(entry => entry.Planned.StepId == preview.PreviewStepId);
         var shared = steps[index].Planned with { Inspection = inspected.Inspection, Hosts = inspected.Hosts, Credentials = inspected.Credentials };
         steps[index] = (shared, steps[index].Step);
+    }
+
+    private void AddReadCheck(PlannedStep step, RunbookStep source, int firstStep)
+    {
+        if (TargetKinds.Find<IPreviewPlanner>(step) is not { } planner || !planner.ChecksRead(step))
+            return;
+        if (firstStep <= step.Number && CanEstimate && NeedsEstimate(step, source))
+            AddEstimate(planner, step, firstStep);
     }
 
     private void AddEstimate(IPreviewPlanner planner, PlannedStep step, int firstStep)

@@ -17,7 +17,7 @@ public static partial class RunOnceScanner
         step is { Connector: "ansible", Hosts.IsDefaultOrEmpty: false, Rollout: not { AtOnce: { IsPercent: true, Value: 100 }, Canary: 0 } }
         && (step.Hosts is not [not "all" and var host] || host.AsSpan().ContainsAny(",=*{"));
 
-    /// <summary>Returns whether the step is a playbook that has several hosts and does not start them all at once.</summary>
+    /// <summary>Returns whether the step is a playbook whose hosts are split into several batches.</summary>
     public static bool RunsInWaves(PlannedStep step)
     {
         if (step is not { Connector: "ansible", Hosts.IsDefault: false, Rollout: { } rollout }) return false;

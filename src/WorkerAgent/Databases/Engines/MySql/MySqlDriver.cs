@@ -25,6 +25,8 @@ internal sealed class MySqlDriver : DatabaseDriver
 
     internal override DumpProgram Dumps { get; } = new MySqlDumpProgram();
 
+    internal override ICatalogRules CatalogRules { get; } = new MySqlCatalogRules();
+
     internal override SqlSession CreateSession(SqlStepRequest call) => new MySqlSession(call);
 
     internal override DatabaseConnectionFactory CreateConnections(StepExecution step, DatabaseLogin login, DatabaseRoute route) =>

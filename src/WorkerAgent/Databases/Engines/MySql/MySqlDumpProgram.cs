@@ -28,30 +28,33 @@ internal sealed class MySqlDumpProgram : DumpProgram
         // With --force, the program would skip what it cannot read. An incomplete dump must fail.
         var options = dump.Options.Where(option => option.Name != "force" && !(isMariaDb && MySqlOptions.Contains(option.Name)))
             .Select(option => option.ToArgument());
-        var tables = dump.Has("databases") && !dump.Has("tables") ? [] : dump.Operands.Skip(1);
         return
         [
             "--no-defaults", "--protocol=tcp", $"--host={connection.Host}", FormattableString.Invariant($"--port={connection.Port}"),
             $"--user={connection.User}", .. isMariaDb ? ListMariaDbDefaults(connection.Options.Tls) : ListMySqlDefaults(connection.Options.Tls),
             .. connection.AuthorityFile is { } file ? [$"--ssl-ca={file}"] : Array.Empty<string>(),
-            .. options, "--single-transaction", "--", connection.Database, .. tables,
+            .. options, "--single-transaction", "--", connection.Database, .. ListTables(dump),
         ];
     }
 
-    /// <summary>The server hides triggers and routines from a user without a right on them, and the program then reports success.</summary>
+    internal override async Task<DumpProblem?> TryAsync(DumpCommand dump, SqlSession session, DumpTrial runTrial, CancellationToken cancellationToken)
+    {
+        var options = dump.Options.Where(option => option.Name is not ("result-file" or "verbose"));
+        var problem = await runTrial([.. options, new("no-data", null)], _ => { });
+        return problem is null ? null : problem with { NeedsRights = problem.Message.Contains(" denied ", StringComparison.Ordinal) };
+    }
+
+    /// <summary>The server hides tables, triggers and routines from a user without a right on them, and the program then reports success.</summary>
     internal override async Task<string?> FindOmissionAsync(DumpCommand dump, SqlSession session, CancellationToken cancellationToken)
     {
-        var grants = await session.QueryAsync(new("SHOW GRANTS", []), cancellationToken);
-        var privileges = MySqlRightFinder.ReadPrivileges(grants);
-        if (privileges.Contains(MySqlRightFinder.AllPrivileges))
-            return null;
-        if (MySqlDumpRules.FindSwitch(dump, "triggers") != false && !privileges.Contains("TRIGGER"))
+        var visibility = await MySqlVisibility.LoadAsync(session, cancellationToken);
+        if (!ListTables(dump).Any() && !await visibility.SeesAllTablesAsync(schema: null, cancellationToken))
+            return "the read user can read only some tables, so the dump could lack others. If it needs only those, name them";
+        if (MySqlDumpRules.FindSwitch(dump, "triggers") != false && !visibility.Has("TRIGGER"))
             return "the read user cannot see triggers, so the dump would lack them. If it needs none, add --skip-triggers";
-        if (MySqlDumpRules.FindSwitch(dump, "events") == true && !privileges.Contains("EVENT"))
+        if (MySqlDumpRules.FindSwitch(dump, "events") == true && !visibility.Has("EVENT"))
             return "the read user cannot see events";
-
-        var seesRoutines = privileges.Overlaps(["SHOW ROUTINE", "SHOW CREATE ROUTINE"]) || grants.Exists(ReadsRoutineTable);
-        return MySqlDumpRules.FindSwitch(dump, "routines") == true && !seesRoutines ? "the read user cannot see routines" : null;
+        return MySqlDumpRules.FindSwitch(dump, "routines") == true && !visibility.SeesRoutines ? "the read user cannot see routines" : null;
     }
 
     internal override async Task<string?> FindWarningAsync(SqlSession session, CancellationToken cancellationToken) =>
@@ -59,8 +62,7 @@ internal sealed class MySqlDumpProgram : DumpProgram
             ? $"Warning: tables without transactions can change while they are dumped, such as {string.Join(", ", tables)}."
             : null;
 
-    private static bool ReadsRoutineTable(string grant) => grant.Split(" ON ", 2) is [var names, var target]
-        && names.Contains("SELECT", StringComparison.Ordinal) && target.Split(' ')[0] is "*.*" or "`mysql`.*" or "`mysql`.`proc`";
+    private static IEnumerable<string> ListTables(DumpCommand dump) => dump.Has("databases") && !dump.Has("tables") ? [] : dump.Operands.Skip(1);
 
     /// <summary>This program requires TLS only if it checks the certificate and its name. The worker's own login enforces the mode.</summary>
     private static string[] ListMariaDbDefaults(TlsMode mode) => mode switch

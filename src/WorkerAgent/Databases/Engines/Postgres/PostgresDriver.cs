@@ -41,6 +41,8 @@ internal sealed class PostgresDriver : DatabaseDriver
 
     internal override DumpProgram Dumps { get; } = new PostgresDumpProgram();
 
+    internal override ICatalogRules CatalogRules { get; } = new PostgresCatalogRules();
+
     internal override bool CanCountRows => true;
 
     internal override SqlSession CreateSession(SqlStepRequest call) => new PostgresSession(call);

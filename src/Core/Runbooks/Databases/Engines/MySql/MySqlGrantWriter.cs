@@ -23,6 +23,8 @@ internal sealed class MySqlGrantWriter : IGrantWriter
         GRANT SELECT, INSERT, UPDATE, DELETE ON {database}.* TO {writer}@'%';
         -- Shows other sessions' queries in SHOW PROCESSLIST, including the values in them.
         GRANT PROCESS ON *.* TO {reader}@'%';
+        -- Shows the names of the server's other databases, but nothing in them.
+        GRANT SHOW DATABASES ON *.* TO {reader}@'%';
 
         """;
 
@@ -62,8 +64,9 @@ internal sealed class MySqlGrantWriter : IGrantWriter
             GRANT SELECT ON {QuoteDatabase(url)}.* TO {writer} WITH GRANT OPTION;
             """,
         DatabaseOperation.Dumps => $"""
-            -- dumps: see triggers, events and routines. The server shows the first two only to a user who could also create them.
-            GRANT TRIGGER, EVENT ON {QuoteDatabase(url)}.* TO {reader};
+            -- dumps: read all tables, and list the databases. The server shows triggers and events only to a user who could also create them.
+            GRANT SELECT, SHOW VIEW, TRIGGER, EVENT ON {QuoteDatabase(url)}.* TO {reader};
+            GRANT SHOW DATABASES ON *.* TO {reader};
             /*M! GRANT SELECT ON mysql.proc TO {reader} */;
             /*!80020 GRANT SHOW_ROUTINE ON *.* TO {reader} */;
             """,

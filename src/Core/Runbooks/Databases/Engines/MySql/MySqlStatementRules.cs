@@ -29,7 +29,7 @@ internal sealed class MySqlStatementRules : SqlStatementRules
         _ => SqlStatementKind.Compound,
     };
 
-    /// <summary>MariaDB reports no count for a statement that returns rows.</summary>
+    /// <summary>MariaDB omits the number of changed rows if a statement returns rows.</summary>
     public override bool HasRowCount(string[] keywords, string text) => base.HasRowCount(keywords, text) && !keywords.Contains("returning");
 
     public override bool MayCommit(ImmutableArray<string> statements) =>

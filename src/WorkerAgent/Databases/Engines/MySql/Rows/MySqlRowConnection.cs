@@ -54,7 +54,7 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
         return table with { Title = table.Truncated ? $"{title} (cut off)" : title, Truncated = false };
     }
 
-    /// <summary>Runs a query to its end, and returns the rows that fit within both limits.</summary>
+    /// <summary>Runs a query to its end, and returns its first rows, up to the limits on rows and bytes.</summary>
     internal async Task<SqlResultTable> QueryTableAsync(SqlStatement query, int maxRows, int maxLength)
     {
         await using var command = await PrepareAsync(query);
