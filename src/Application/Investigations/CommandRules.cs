@@ -85,11 +85,12 @@ public static class CommandRules
         return MarkWrapped(command) with { Then = [.. command.Then.Select(MarkWrapped)] };
     }
 
-    /// <summary>Hides the run of wrapped commands from viewers.</summary>
-    public static AdHocCommand Hide(AdHocCommand command, FieldErrors errors)
+    /// <summary>Hides the run of SQL or of wrapped commands from viewers.</summary>
+    /// <param name="isTyped">Whether the request names neither a runbook nor a notebook's block.</param>
+    public static AdHocCommand Hide(AdHocCommand command, bool isTyped, FieldErrors errors)
     {
-        if (!command.IsWrapped)
-            errors.Fail("private", "requires 'wrapped'");
+        if (!isTyped || command is { IsWrapped: false, Database: null })
+            errors.Fail("private", "requires 'wrapped' or 'database', and cannot be combined with 'runbook_id' or 'block'");
         return command with { IsPrivate = true, Then = [.. command.Then.Select(next => next with { IsPrivate = true })] };
     }
 

@@ -10,6 +10,12 @@ namespace Cavra.Actors.Cli.Copying;
 /// <summary>Downloads a file from a host or a cluster.</summary>
 internal sealed class FileDownloader(ApiCommandContext call)
 {
+    /// <summary>The mode of a new file before the umask applies. A drop-in sets that of the real program. Null makes the file private.</summary>
+    internal UnixFileMode? NewFileMode { get; set; }
+
+    /// <summary>The permissions of the remote file, if <see cref="PrepareAsync"/> could examine it.</summary>
+    internal UnixFileMode? RemoteMode { get; private set; }
+
     /// <summary>Requests the file, waits for the approval and saves it. Returns the exit code.</summary>
     internal async Task<int> DownloadAsync(RemoteFile remote, string localPath)
     {
@@ -27,7 +33,11 @@ internal sealed class FileDownloader(ApiCommandContext call)
         request.Set("download", ApiValue.FromProperties([new("path", path)]));
         await RemoteFile.CheckAsync(call, request, remote.CreateSubmitter());
         foreach (var status in await inspector.InspectAsync(path))
+        {
             CheckReadable(remote, status);
+            RemoteMode = (UnixFileMode?)(status.Target?.Mode & 0b111_111_111);
+        }
+
         return (request, CreateDestination(localPath, path).FullPath);
     }
 
@@ -45,7 +55,7 @@ internal sealed class FileDownloader(ApiCommandContext call)
         {
             var file = await call.Api.SendAsync<ApiValue>(new(HttpMethod.Get, resource), call.CancellationToken);
             var destination = CreateDestination(localPath, file["path"].Text);
-            await destination.ReplaceAsync(stream => ReceiveAsync(resource, file, stream));
+            await destination.ReplaceAsync(stream => ReceiveAsync(resource, file, stream), NewFileMode);
             call.Printer.PrintStatus($"saved {destination.FullPath}");
         }
         catch (Exception error) when (error is OperationCanceledException or UnknownOutcomeException or CliFailureException { Code: null })

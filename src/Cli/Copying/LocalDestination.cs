@@ -5,6 +5,9 @@ namespace Cavra.Actors.Cli.Copying;
 /// <summary>The local file of a download. It appears or changes only when the content is complete.</summary>
 internal sealed class LocalDestination
 {
+    /// <summary>The mode with which most programs create a file, before the umask applies.</summary>
+    internal const UnixFileMode UsualMode = (UnixFileMode)0b110_110_110;
+
     /// <summary>Checks that the file can be written, so that no approval is spent otherwise.</summary>
     /// <param name="path">A file, or a directory in which the file keeps its remote name.</param>
     internal LocalDestination(string path, string remotePath)
@@ -30,13 +33,17 @@ internal sealed class LocalDestination
 
     internal string FullPath { get; }
 
-    /// <summary>An existing file keeps its mode. A new one is private, because its secrets are not masked.</summary>
-    internal async Task ReplaceAsync(Func<Stream, Task> write)
+    /// <summary>An existing file keeps its mode.</summary>
+    /// <param name="newMode">The mode of a new file before the umask applies. Null makes it private, because its secrets are not masked.</param>
+    internal async Task ReplaceAsync(Func<Stream, Task> write, UnixFileMode? newMode)
     {
         var temporary = CreateTemporaryPath();
+        var options = PrivateFile.CreateOptions(FileMode.CreateNew, FileAccess.Write);
+        if (!OperatingSystem.IsWindows() && newMode is not null && !File.Exists(FullPath))
+            options.UnixCreateMode = newMode;
         try
         {
-            await using (var file = new FileStream(temporary, PrivateFile.CreateOptions(FileMode.CreateNew, FileAccess.Write)))
+            await using (var file = new FileStream(temporary, options))
                 await write(file);
             if (!OperatingSystem.IsWindows() && File.Exists(FullPath))
                 File.SetUnixFileMode(temporary, File.GetUnixFileMode(FullPath) & ~(UnixFileMode.SetUser | UnixFileMode.SetGroup));

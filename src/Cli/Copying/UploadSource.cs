@@ -14,10 +14,12 @@ internal static class UploadSource
 
     /// <summary>Checks that policy allows the upload, stores the content on the server, and adds the upload to the request.</summary>
     /// <param name="place">The fields that say where the file goes.</param>
+    /// <param name="name">The name that approvers see, if it is not the file's own.</param>
     internal static async Task<PreparedUpload> StoreAsync(
-        ApiCommandContext call, FileStream source, CommandOfHandRequest request, CommandSubmitter submitter, Dictionary<string, ApiValue> place)
+        ApiCommandContext call, FileStream source, CommandOfHandRequest request, CommandSubmitter submitter, Dictionary<string, ApiValue> place,
+        string? name = null)
     {
-        var name = Path.GetFileName(source.Name);
+        name ??= Path.GetFileName(source.Name);
         var id = RandomNumberGenerator.GetHexString(Sessions.UploadedFile.IdLength, lowercase: true);
         var size = source.Length;
         var fields = new Dictionary<string, ApiValue>(place, StringComparer.Ordinal)

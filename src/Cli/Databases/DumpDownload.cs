@@ -27,6 +27,9 @@ internal sealed class DumpDownload
             throw new CliFailureException("a dump is not printed to a terminal. Redirect it to a file or a program.", ExitCodes.Usage);
     }
 
+    /// <inheritdoc cref="FileDownloader.NewFileMode"/>
+    internal UnixFileMode? NewFileMode { get; init; }
+
     /// <summary>The command that the worker runs.</summary>
     internal string Command => _dump.RemoveFile().ToText();
 
@@ -64,7 +67,7 @@ internal sealed class DumpDownload
     internal async Task<int> FetchAsync(ApiCommandContext call, long run)
     {
         if (_destination is not null)
-            return await new FileDownloader(call).FetchAsync(run, _destination.FullPath);
+            return await new FileDownloader(call) { NewFileMode = NewFileMode }.FetchAsync(run, _destination.FullPath);
 
         await new OutputDownload(call, _console).WriteAsync(run);
         return ExitCodes.Ok;

@@ -75,6 +75,7 @@ internal sealed class SqlCommand
             Rollback = call.GetValue(_rollback),
             NoRollback = call.GetValue(_noRollback),
             DeclinesDiff = call.GetValue(_noDiff),
+            IsPrivate = path is not null,
             MaxRows = call.GetValue(_maxRows),
             Secrets = await _secrets.UploadAsync(call, path),
             ImportFile = file,

@@ -41,21 +41,21 @@ internal sealed partial record SqlImportCommand(string Sql, string? File)
     }
 
     /// <summary>Stores the file on the server, unless policy refuses the request, and adds it to the request.</summary>
-    internal static async Task<PreparedUpload> UploadAsync(ApiCommandContext call, FileStream file, ApiRequest request, CommandSubmitter submitter)
+    internal static async Task<PreparedUpload> UploadAsync(ApiCommandContext call, ImportRows rows, ApiRequest request, CommandSubmitter submitter)
     {
         var fields = new CommandOfHandRequest();
         request.CopyTo(fields);
-        file.Position = 0;
-        var upload = await UploadSource.StoreAsync(call, file, fields, submitter, new() { ["path"] = Sessions.FileCopy.ImportPath });
+        rows.Content.Position = 0;
+        var upload = await UploadSource.StoreAsync(call, rows.Content, fields, submitter, new() { ["path"] = Sessions.FileCopy.ImportPath }, rows.Name);
         fields.CopyTo(request);
         return upload;
     }
 
     /// <param name="console">Has the caller's standard input.</param>
-    internal async Task<FileStream> OpenAsync(ApiCommandContext call, CliContext console)
+    internal async Task<ImportRows> OpenAsync(ApiCommandContext call, CliContext console)
     {
         if (File is not null)
-            return UploadSource.Open(call, SqlExportCommand.ExpandHome(console, File));
+            return new(UploadSource.Open(call, SqlExportCommand.ExpandHome(console, File)), Path.GetFileName(File));
         if (!console.HasPipedInput())
             throw CreateUsageError("the rows must come from a file or a pipe.");
 
@@ -68,7 +68,7 @@ internal sealed partial record SqlImportCommand(string Sql, string? File)
 
         copy.Position = 0;
         if (copy.Length <= Sessions.FileCopy.MaxBytes)
-            return copy;
+            return new(copy, ImportRows.InputName);
         await copy.DisposeAsync();
         throw CliFailureException.WithCode(ApiError.FileTooLarge, "standard input is larger than 1 GiB. Split it.");
     }

@@ -25,13 +25,16 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
 
     internal bool DeclinesDiff { get; init; }
 
+    /// <summary>Whether the SQL comes from a file or from standard input, and so can contain data.</summary>
+    internal bool IsPrivate { get; init; }
+
     internal int? MaxRows { get; init; }
 
     /// <summary>The uploaded secret values of the first text.</summary>
     internal Actors.Databases.SqlSecrets? Secrets { get; init; }
 
     /// <summary>The file that the only text imports.</summary>
-    internal FileStream? ImportFile { get; init; }
+    internal ImportRows? ImportFile { get; init; }
 
     /// <summary>The server's copy of that file, once the run has started.</summary>
     internal PreparedUpload? Upload { get; private set; }
@@ -56,6 +59,7 @@ internal sealed class SqlSubmitter(string database, string? ticket, string? envi
             NoRollback = NoRollback,
             MaxRows = MaxRows,
             Diff = !DeclinesDiff,
+            Private = IsPrivate ? true : null,
         };
     }
 

@@ -50,7 +50,7 @@ internal sealed class ShellRunner(CommandSubmitter submitter, string? defaultRea
         return submitter.StartAsync(call, request);
     });
 
-    internal async Task<int> ImportAsync(ApiCommandContext call, FileStream file, CommandOfHandRequest request)
+    internal async Task<int> ImportAsync(ApiCommandContext call, ImportRows file, CommandOfHandRequest request)
     {
         request.Reason = defaultReason;
         request.Diff = true;

@@ -60,6 +60,45 @@ public sealed partial class DumpTests(DatabaseInstallationFixture fixture) : IAs
     }
 
     [Fact]
+    public async Task PgDump_ThatWouldFail_IsRefusedBeforeTheApproval()
+    {
+        using var db = new DbaDatabase(fixture, null);
+        await db.CreateAsync($"{People}; CREATE SCHEMA audit; CREATE TABLE audit.log (line text); CREATE SEQUENCE audit.ids");
+        await db.AdministerAsync($"ALTER TABLE people ENABLE ROW LEVEL SECURITY; GRANT USAGE ON SCHEMA audit TO {db.Name}r");
+
+        (await RefuseAsync()).ShouldMention("nobody was asked ... permission denied for table log ... --for dumps");
+        (await RefuseAsync("-T", "audit.log", "-T", "people")).ShouldMention("nobody was asked ... permission denied for sequence ids ... --for dumps");
+        (await RefuseAsync("-N", "audit")).ShouldMention("nobody was asked ... row-level security ... BYPASSRLS");
+
+        await DownloadAsync(fixture, db.Name, $"{db.Name}.dump", "pg_dump", "-Fc", "-N", "audit", "--exclude-table-data=peop*");
+
+        async Task<string> RefuseAsync(params string[] options) =>
+            (await fixture.RunFailingAsync(["do", "-t", db.Name, db.Name, "pg_dump", "-f", "x", .. options])).ReplaceLineEndings(" ");
+    }
+
+    [Fact]
+    public async Task PgDump_InARunbook_WarnsApproversThatItWouldFail()
+    {
+        using var db = new DbaDatabase(fixture, null);
+        await db.CreateAsync($"{People}; CREATE SCHEMA audit; CREATE TABLE audit.log (line text)");
+        var runbook = $"rb-{db.Name}";
+        await File.WriteAllTextAsync(Path.Combine(Folder, $"{runbook}.yaml"), $$"""
+            runbook_id: {{runbook}}
+            title: Dump
+            environments: [prod]
+            steps: [{database: {{db.Name}}, command: [pg_dump, -f, x]}]
+            """);
+        await fixture.RunAsync("runbook", "apply", $"{runbook}.yaml", "--as", "admin");
+
+        var run = await fixture.Client.StartSessionAsync(db.Name, runbook, "prod-standard", new());
+        await fixture.Client.WaitUntilSettledAsync(run);
+        var review = await fixture.RunAsync("approvals", $"{run}");
+        await fixture.Client.CancelSessionAsync(run);
+
+        review.ReplaceLineEndings(" ").ShouldMention("Warning: the dump would fail ... permission denied ... --for dumps");
+    }
+
+    [Fact]
     public async Task MysqlDump_IsRefusedWhileTriggersAreHidden_AndThenEqualsTheRealOne()
     {
         var maria = await fixture.GetMariaDbAsync();
@@ -67,8 +106,11 @@ public sealed partial class DumpTests(DatabaseInstallationFixture fixture) : IAs
         await db.CreateAsync($"{People}; CREATE TRIGGER named BEFORE INSERT ON people FOR EACH ROW SET NEW.name = 'x'; CREATE PROCEDURE p() SELECT 1");
         string[] options = ["--compact", "--routines", "--events", "--lock-tables=false", "--set-gtid-purged=OFF"];
         (await fixture.RunFailingAsync(["do", "-t", db.Name, db.Name, "mysqldump", "-r", "x.sql", .. options])).ShouldMention("triggers ... --for dumps");
+        await db.AdministerAsync($"REVOKE SELECT ON `{db.Name}`.* FROM {db.Name}r; GRANT SELECT ON people TO {db.Name}r");
+        (await fixture.RunFailingAsync("do", "-t", db.Name, db.Name, "mysqldump", "-r", "x.sql")).ShouldMention("only some tables ... --for dumps");
 
         await db.GrantAsync("dumps");
+        (await fixture.RunFailingAsync("do", "-t", db.Name, db.Name, "mysqldump", "-r", "x.sql", db.Name, "gone")).ShouldMention("nobody was asked ... gone");
         await DownloadAsync(fixture, db.Name, $"{db.Name}.sql", ["mysqldump", .. options]);
 
         string[] real = ["--no-defaults", "-S", maria.SocketPath, "-u", maria.User, .. options[..^1], db.Name];
@@ -85,17 +127,17 @@ public sealed partial class DumpTests(DatabaseInstallationFixture fixture) : IAs
         using var store = new DbaDatabase(fixture, await fixture.GetMariaDbAsync());
         await store.CreateAsync(People);
         var script = $"""
-            set -eo pipefail
+            set -eo pipefail; umask 027
             pg_dump -h 127.0.0.1 -p {Superuser[3]} -U app -Fc {db.Name} | pg_restore -Ox -f {db.Name}.sql
-            mysql --no-defaults -h {store.Name} {store.Name} -Ne 'SHOW DATABASES' 2>/dev/null
-            mysqldump --no-defaults -h {store.Name} -uapp -pinvented --force --skip-triggers {store.Name} people --where='id = 1' >{store.Name}.sql
+            mysqldump --no-defaults -h {store.Name} -uapp -pinvented --force --skip-triggers {store.Name} people --where='id = 1' -r {store.Name}.sql
+            stat -c 'mode %a' {store.Name}.sql
             pg_dump -h {db.Name} -d {db.Name} -t missing 2>&1 || echo "exit $?"
             psql -h {db.Name} -d {db.Name} -c 'DELETE FROM people' 2>&1 || true
             """;
 
         var output = await RunApprovedAsync(db.Name, "bash", "-c", "dotnet \"$0\" wrap -- bash -c \"$1\" 2>&1", WrappedProgram.Cli, script);
 
-        output.ShouldMention("warning: mysql lists only");
+        output.ShouldContain("mode 640");
         output.ReplaceLineEndings(" ").ShouldMention("no matching tables ... exit 1 ... script_stopped");
         RemoveComments(await File.ReadAllTextAsync(Path.Combine(Folder, $"{db.Name}.sql"))).ShouldBe(await DumpNativelyAsync(db.Name));
         (await File.ReadAllTextAsync(Path.Combine(Folder, $"{store.Name}.sql"))).ShouldContain("(1,'planted-name');");

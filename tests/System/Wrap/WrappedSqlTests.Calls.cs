@@ -37,6 +37,14 @@ public sealed partial class WrappedSqlTests
         \pset format csv
         \pset pager off
         \i rows.sql
+        \set dry off
+        \if :{?missing} \echo `never run` \elif :dry
+          DELETE FROM people; \if true \gset \else \q \endif
+        \elif :{?dry}
+          SELECT \if no \\ 1 /* 1 */ \else \\ 2 \endif \\ AS branch;
+        \else
+          \! false
+        \endif
         \o saved
         \set table people
         SELECT ':table', $$:table;$$, '1'::int, :'table' /* :table; /* nested */ */ FROM :"table" LIMIT 1 -- :table;
@@ -118,6 +126,7 @@ public sealed partial class WrappedSqlTests
         "psql -a -f rows.sql",
         "psql -e <rows.sql",
         "psql -f absent.sql",
+        "pg_dump -Ox -t people --restrict-key=key -f saved",
         """psql -c '\q'""",
         "psql -tc 'SELECT visit(#)'",
         "psql -c 'DELETE FROM people WHERE id = # + 3; UPDATE people SET active = NOT active'",
@@ -143,6 +152,7 @@ public sealed partial class WrappedSqlTests
     private static readonly string[] NightlyMySqlCalls =
     [
         "mysql $DB <program.sql",
+        "mariadb-dump --compact --skip-triggers $DB people",
         "mysql $DB -BNr <rows.sql",
         "mysql $DB -tN <rows.sql",
         "mysql $DB -s <rows.sql",

@@ -31,14 +31,15 @@ public sealed partial class WrappedSqlTests(DatabaseInstallationFixture fixture)
         using var db = await CreateAsync(null, PostgresSchema);
 
         var result = await _program.RunScriptAsync($"""
-            export PGPORT={db.Port}
+            export PGPORT={db.Port}; umask 002
             psql -h {db.Name} -d {db.Name} -v id=2 -At <<<'SELECT name FROM people WHERE id = :id'
             psql -h 127.0.0.1 -d {db.Name} -c "\copy (SELECT id, name FROM people WHERE id < 3 ORDER BY id) TO 'o.csv' CSV"; cat o.csv
+            stat -c %a o.csv
             psql postgresql://app@localhost/{db.Name} <<<'BEGIN; DELETE FROM people WHERE id > 1; COMMIT'
             psql -h {Path.GetDirectoryName(fixture.SocketPath)} -U postgres -Atc 'SELECT current_user'
             """);
 
-        result.Lines.ShouldBe(["bob", "COPY 2", "1,ann", "2,bob", "BEGIN", "DELETE 3", "COMMIT", "postgres"], result.Error);
+        result.Lines.ShouldBe(["bob", "COPY 2", "1,ann", "2,bob", "664", "BEGIN", "DELETE 3", "COMMIT", "postgres"], result.Error);
         _program.Requests.Count.ShouldBe(2);
         (await _program.ListRunsAsync()).Count.ShouldBe(3);
 
@@ -53,6 +54,71 @@ public sealed partial class WrappedSqlTests(DatabaseInstallationFixture fixture)
     }
 
     [Fact]
+    public async Task PipedSql_ReachesApprovers_ButNeitherViewersNorChannels()
+    {
+        using var db = await CreateAsync(null, PostgresSchema);
+
+        var result = await _program.RunScriptAsync($"""
+            export PGHOST={db.Name} PGDATABASE={db.Name}
+            psql -v name=planted-value <<<"INSERT INTO people (id, name) VALUES (8, :'name')"
+            cavra sql {db.Name} <<<"INSERT INTO people (id, name) VALUES (9, 'planted-row')"
+            psql -c '\copy visits FROM stdin CSV' <<<1,planted-import
+            PGOPTIONS='-c app.email=planted-setting' psql -Atc 'SELECT 1'
+            psql <<<"SELECT 'planted-error'::int"
+            """);
+
+        _program.Requests.Count.ShouldBe(4, result.Error);
+        foreach (var (request, text) in _program.Requests.Zip(["planted-value", "planted-row", "import stdin:", "planted-setting"]))
+            request.ToJsonString().ShouldContain(text);
+        (await _program.ReadAsViewerAsync()).ShouldNotContain("planted-");
+        await fixture.Webhook.WaitForRequestAsync(sent => IsOwn(sent.Body) && sent.Body.Contains("session.failed", StringComparison.Ordinal));
+        var notifications = string.Concat(fixture.Webhook.Requests.Select(sent => sent.Body).Where(IsOwn));
+        notifications.ShouldContain("approval.requested");
+        notifications.ShouldContain("A private script");
+        notifications.ShouldNotContain("planted-");
+
+        bool IsOwn(string body) => body.Contains(_program.Ticket, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task CatalogQuery_OfMariaDb_MatchesTheRealClientOrFails()
+    {
+        using var db = await CreateAsync(await fixture.GetMariaDbAsync(), MySqlSchema);
+        var script = $"""
+            for sql in 'SHOW DATABASES' 'SHOW TABLES' 'SELECT table_name FROM information_schema.tables' 'SHOW TRIGGERS' \
+              'SELECT table_name FROM information_schema.tables WHERE table_schema = database()'; do
+              mysql --no-defaults -h {db.Name} -Ne "$sql" 2>>errors || echo "exit $?"
+            done
+            """;
+        var databases = (await db.AdministerAsync("SHOW DATABASES")).Split('\n');
+
+        (await _program.RunScriptAsync(script)).Lines.ShouldBe([.. databases, "people", "exit 255", "exit 255", "people"]);
+
+        await db.AdministerAsync($"REVOKE SHOW DATABASES ON *.* FROM {db.Name}r");
+        var result = await _program.RunScriptAsync($"mysql --no-defaults -h {db.Name} -Ne 'SHOW DATABASES'");
+
+        result.ExitCode.ShouldBe(255);
+        result.Output.ShouldBeEmpty();
+        result.Error.ShouldMention("cannot see all databases ... --for dumps");
+    }
+
+    [Fact]
+    public async Task CatalogQuery_OfPostgres_FailsOnlyIfRowsAreHidden()
+    {
+        using var db = await CreateAsync(null, $"{PostgresSchema}; CREATE SCHEMA audit; CREATE TABLE audit.log (line text)");
+
+        var result = await _program.RunScriptAsync($"""
+            export PGHOST={db.Name} PGDATABASE={db.Name}
+            psql -Atc "SELECT table_name FROM information_schema.tables WHERE table_schema = 'public' ORDER BY 1"
+            psql -Atc "SELECT table_name FROM information_schema.tables WHERE table_schema NOT LIKE '%catalog'" || echo "exit $?"
+            psql -Atc "SELECT tablename FROM pg_tables WHERE schemaname = 'audit'"
+            """);
+
+        result.Lines.ShouldBe(["people", "visits", "exit 255", "log"], result.Error);
+        result.Error.ShouldMention("information_schema.tables ... pg_catalog");
+    }
+
+    [Fact]
     public async Task Calls_ThatCannotMatchTheRealClient_Fail()
     {
         using var db = await CreateAsync(null, PostgresSchema);
@@ -60,7 +126,7 @@ public sealed partial class WrappedSqlTests(DatabaseInstallationFixture fixture)
         [
             ("psql -c 'BEGIN; DELETE FROM people; ROLLBACK'", "ROLLBACK"), ("psql -v AUTOCOMMIT=off <<<'DELETE FROM people'", "COMMIT"),
             ("PGOPTIONS='-c default_transaction_read_only=on' psql -c 'DELETE FROM people'", "read-only"),
-            (@"psql <<<'DELETE FROM people; SELECT 1 AS n \gset'", "gset"), ("psql -H -c 'DELETE FROM people'", "--html"),
+            (@"psql <<<'DELETE FROM people; SELECT 1 AS n \gset'", "gset ... psql -v"), ("psql -H -c 'DELETE FROM people'", "--html"),
             ("psql -Atc 'SELECT generate_series(1, 10001)'", "output_not_intact"),
         ];
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Copying;
 using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Cli.Wrap.Sql.Connections;
@@ -53,7 +54,7 @@ internal static class DumpDropIn
     private static WrappedCall CreateCall(CallContext context, InventoryDatabase database, string[] words)
     {
         var dump = DumpCommand.Parse(words, out var problem) ?? throw new CliFailureException($"nothing was sent. {problem}");
-        var download = new DumpDownload(dump, context.Console);
+        var download = new DumpDownload(dump, context.Console) { NewFileMode = LocalDestination.UsualMode };
         var request = download.AddTo(new() { Diff = true }, database.Name);
         var fingerprint = WrappedCall.ComputeFingerprint(context.Settings.Id, ["dump", database.Name, download.Command]);
         return new(context.SelectTicket(database.Environment), fingerprint, () => Task.FromResult(request))

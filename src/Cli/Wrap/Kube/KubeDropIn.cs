@@ -136,6 +136,6 @@ internal static class KubeDropIn
 
         Task FinishAsync(long run) => destination is null
             ? upload?.ReleaseAsync(context.Api) ?? Task.CompletedTask
-            : new FileDownloader(context.Api).FetchAsync(run, destination);
+            : new FileDownloader(context.Api) { NewFileMode = LocalDestination.UsualMode }.FetchAsync(run, destination);
     }
 }

@@ -6,8 +6,8 @@ using Cavra.Actors.Runbooks.Databases.Engines;
 namespace Cavra.Actors.Cli.Wrap.Sql;
 
 /// <summary>
-/// Collects everything that one call of a client does. Its statements become one transaction, so its own <c>BEGIN</c> and <c>COMMIT</c> are
-/// not sent. It is refused if that would keep a change that the real client discards.
+/// Collects everything that one call of a client does. The statements run as one transaction, so the script's <c>BEGIN</c> and
+/// <c>COMMIT</c> are dropped. A script is refused if this would commit a change that the real client discards.
 /// </summary>
 internal sealed class ClientScript(CallContext context, SqlEngine engine)
 {
@@ -35,8 +35,8 @@ internal sealed class ClientScript(CallContext context, SqlEngine engine)
 
     internal bool HasReadStandardInput { get; private set; }
 
-    /// <summary>Whether any of the text comes from a file or from standard input.</summary>
-    internal bool HasReadFile => _fileCount > 0;
+    /// <summary>Whether the SQL can contain data that is not in the call's arguments, as a file or standard input can.</summary>
+    internal bool IsPrivate { get; set; }
 
     internal IEnumerable<ScriptEntry> SentEntries => Entries.Where(entry => entry.Sql is not null);
 
@@ -51,6 +51,7 @@ internal sealed class ClientScript(CallContext context, SqlEngine engine)
         var token = context.Api.CancellationToken;
         var text = await UserTextFileReader.ReadTextAsync(context.Console, path, AdHocCommand.MaxSqlLength, "1 MiB", token).WaitAsync(token);
         HasReadStandardInput |= path == "-";
+        IsPrivate = true;
         _length += text.Length;
         if (++_fileCount > MaxFiles || _length > AdHocCommand.MaxSqlLength)
             throw Refuse($"a script of more than {MaxFiles} files or 1 MiB", "Split it into several calls.");

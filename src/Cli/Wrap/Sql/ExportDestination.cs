@@ -26,7 +26,7 @@ internal sealed class ExportDestination(CallContext context, SqlExport export, L
             return null;
         }
 
-        await file.ReplaceAsync(stream => ReceiveAsync(download, stream));
+        await file.ReplaceAsync(stream => ReceiveAsync(download, stream), LocalDestination.UsualMode);
         await using var rows = File.OpenRead(file.FullPath);
         return CopyRowCounter.Count(rows, export);
     }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Databases;
 using Cavra.Actors.Client.Models;
 
 namespace Cavra.Actors.Cli.Wrap.Sql;
@@ -13,7 +14,7 @@ internal sealed record ScriptEntry(string? Sql, Action<StatementResult> Print)
     internal ExportDestination? Export { get; init; }
 
     /// <summary>Opens the rows of a <c>COPY ... FROM STDIN</c>.</summary>
-    internal Func<Task<FileStream>>? OpenImportAsync { get; init; }
+    internal Func<Task<ImportRows>>? OpenImportAsync { get; init; }
 }
 
 /// <summary>The database's answer to one statement.</summary>

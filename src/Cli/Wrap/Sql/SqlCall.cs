@@ -45,7 +45,7 @@ internal sealed class SqlCall(CallContext context, InventoryDatabase database, C
             Timeout = isQuery ? ReadTimeout : null,
             Diff = true,
             Wrapped = true,
-            Private = script.HasReadFile ? true : null,
+            Private = script.IsPrivate ? true : null,
         };
         if (isExport)
             request.Set("download", ApiValue.FromProperties([new("path", Sessions.FileCopy.OutputPath)]));
@@ -61,7 +61,7 @@ internal sealed class SqlCall(CallContext context, InventoryDatabase database, C
         return openImport is null ? call : await AddImportAsync(call, request, await openImport());
     }
 
-    private Func<Task<FileStream>>? FindImport()
+    private Func<Task<ImportRows>>? FindImport()
     {
         var imports = script.SentEntries.Where(entry => entry.OpenImportAsync is not null).ToList();
         if (imports.Count > 1)
@@ -69,10 +69,10 @@ internal sealed class SqlCall(CallContext context, InventoryDatabase database, C
         return imports.FirstOrDefault()?.OpenImportAsync;
     }
 
-    private async Task<WrappedCall> AddImportAsync(WrappedCall call, CommandOfHandRequest request, FileStream rows)
+    private async Task<WrappedCall> AddImportAsync(WrappedCall call, CommandOfHandRequest request, ImportRows rows)
     {
-        rows.Position = 0;
-        var hash = await SHA256.HashDataAsync(rows, context.Api.CancellationToken);
+        rows.Content.Position = 0;
+        var hash = await SHA256.HashDataAsync(rows.Content, context.Api.CancellationToken);
         PreparedUpload? upload = null;
         return call with
         {

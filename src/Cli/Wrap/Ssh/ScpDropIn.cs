@@ -88,8 +88,15 @@ internal static class ScpDropIn
         return new(source.Ticket!, fingerprint, () => AsProgramAsync(async () => (await downloader.PrepareAsync(source, localPath)).Request))
         {
             Effect = CallEffect.Download,
-            FinishAsync = run => downloader.FetchAsync(run, localPath),
+            FinishAsync = FetchAsync,
         };
+
+        // As with scp, a new file gets the permissions of its source. If they are unknown, it stays private.
+        Task FetchAsync(long run)
+        {
+            downloader.NewFileMode = downloader.RemoteMode | UnixFileMode.UserWrite;
+            return downloader.FetchAsync(run, localPath);
+        }
     }
 
     private static async Task<CommandOfHandRequest> AsProgramAsync(Func<Task<CommandOfHandRequest>> prepare)

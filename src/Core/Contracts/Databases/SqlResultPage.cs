@@ -32,7 +32,7 @@ public sealed record SqlResultPage(int Page, bool HasMore, ImmutableArray<SqlRes
     public override string ToString() => $"{nameof(SqlResultPage)} {Page}";
 }
 
-/// <summary>What one statement has added to a result.</summary>
+/// <summary>Marks where one statement's tables and messages end in a result.</summary>
 /// <param name="RowCount">The server's count of rows, or null if it reports none.</param>
 /// <param name="TableEnd">The number of tables up to the statement's end. One that spans several pages counts once.</param>
 /// <param name="MessageEnd">The number of messages up to the statement's end, including those that were dropped.</param>

@@ -80,7 +80,11 @@ public static class FileCopyCommand
             values = [.. values, "refuses", refused];
         if (copy.Export is { } statement)
             return [.. values, "export", statement];
-        return copy.NeedsCluster || copy.IsOutput ? [.. values, copy.IsOutput ? "output" : "pod", copy.Pod ?? "", copy.Container ?? ""] : values;
+        if (!copy.NeedsCluster && !copy.IsOutput)
+            return values;
+
+        var kind = copy.IsOutput ? "output" : "pod";
+        return [.. values, kind, copy.Pod ?? "", copy.Container ?? ""];
     }
 
     internal static ImmutableArray<string> ListArguments(FileCopy copy)

@@ -80,7 +80,8 @@ internal abstract record CommandFields : IApiRequest
     public UploadFields? Upload { get; init; }
 
     [Description($"A file to fetch from one host or pod instead of running a command, or {FileCopy.OutputPath} for the output of a command, "
-        + "or of SQL that ends in COPY ... TO STDOUT. It always needs approval")]
+        + $"of a dump or of SQL that ends in COPY ... TO STDOUT, or {InputFile.StepFolderPath} for a tar archive of the files that a command "
+        + "has changed in its 'folder'. It always needs approval")]
     public FilePlaceFields? Download { get; init; }
 
     [Name(63), Description("The namespace for calls that name none. Unlike 'namespace', it does not limit the command")]

@@ -49,7 +49,7 @@ internal record ChildCommandRequest : CommandFields
     [Description("Run the commands as ssh, kubectl or psql would: without 'set -eu', and without a rollback after an exit code")]
     public bool Wrapped { get; init; }
 
-    [Description("With 'wrapped', show the run only to you, approvers and auditors, and keep the commands out of its title")]
+    [Description("With 'wrapped' or 'database', show the run only to you, approvers and auditors, and keep the commands out of its title")]
     public bool Private { get; init; }
 
     [MaxLength(RunFields.MaxInputs), Description("Runbook input values, keyed by name")]
@@ -80,8 +80,9 @@ internal record ChildCommandRequest : CommandFields
         var runbookId = RunbookIds.Normalize(RunbookId);
         var window = RunFields.ToWindow(StartAt, StartBy, errors);
         CommandRules.CheckRequest(command, hasRunbook: runbookId is not null, hasBlock: Block is not null, hasWindow: window is not null, errors);
-        if (Wrapped) command = CommandRules.Wrap(command, isTyped: (runbookId ?? Block) is null, errors);
-        if (Private) command = CommandRules.Hide(command, errors);
+        var isTyped = (runbookId ?? Block) is null;
+        if (Wrapped) command = CommandRules.Wrap(command, isTyped, errors);
+        if (Private) command = CommandRules.Hide(command, isTyped, errors);
         return new(runbookId is null ? command : null, runbookId, RunFields.ToInputsJson(Inputs), Reason, Block, window)
         {
             IdempotencyKey = IdempotencyKey,

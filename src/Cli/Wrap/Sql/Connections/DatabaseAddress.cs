@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.Databases.Engines;
 namespace Cavra.Actors.Cli.Wrap.Sql.Connections;
 
 /// <summary>Where the real client would connect.</summary>
-/// <param name="Host">A Unix socket counts as <c>localhost</c>.</param>
+/// <param name="Host">The host name or address, or <c>localhost</c> for a Unix socket.</param>
 /// <param name="Port">Null for a Unix socket whose path does not tell the server's port.</param>
 /// <param name="Name">The database, or null if the call names none.</param>
 internal sealed record DatabaseAddress(SqlEngine Engine, string Host, int? Port, string? Name)

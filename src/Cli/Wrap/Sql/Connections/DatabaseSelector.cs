@@ -13,10 +13,16 @@ internal static class DatabaseSelector
     /// <summary>For a database on loopback that is not in the inventory, this replaces the process with the real program.</summary>
     internal static async Task<InventoryDatabase> SelectAsync(CallContext context, DatabaseAddress address, string program, string[] words)
     {
+        var cache = new SelectedDatabaseCache(context, address);
+        if (cache.Find() is { } recent)
+            return recent;
+
         var call = context.Api;
         var inventory = await call.Client.Databases.ListAsync(new() { Limit = 200 }, call.CancellationToken).ToListAsync(call.CancellationToken);
-        return Select(inventory, address, isServerLocal: new Uri(context.Settings.Api).IsLoopback)
+        var database = Select(inventory, address, isServerLocal: new Uri(context.Settings.Api).IsLoopback)
             ?? throw RealPrograms.Execute(context.Console, program, words);
+        cache.Save(database);
+        return database;
     }
 
     /// <summary>Returns null if the call is for the real program.</summary>
@@ -42,7 +48,7 @@ internal static class DatabaseSelector
         throw new CliFailureException($"{address} can mean {problem}, so nothing was sent. Use Cavra's name as the host: {FormatNames(matches)}");
     }
 
-    /// <summary>Behind a jump host, loopback is another machine.</summary>
+    /// <summary>A database with a jump host never matches a loopback address, which in its URL refers to that host.</summary>
     private static bool HasAddress(InventoryDatabase database, DatabaseAddress address)
     {
         var own = DatabaseAddress.FromUrl(database.Url)!;

@@ -43,9 +43,19 @@ internal static class MySqlConnectionOptions
         var named = arguments.Find("host") ?? console.GetVariable("MYSQL_HOST");
         var host = string.IsNullOrEmpty(named) ? DatabaseAddress.LocalHost : named;
         var port = DatabaseAddress.ParsePort(arguments.Find("port") ?? console.GetVariable("MYSQL_TCP_PORT"), MySqlEngine.Instance);
-        var hasSocket = arguments.Has("socket") || console.GetVariable("MYSQL_UNIX_PORT") is not null;
-        var isTcp = host != DatabaseAddress.LocalHost || "tcp".Equals(arguments.Find("protocol"), StringComparison.OrdinalIgnoreCase);
-        return new(MySqlEngine.Instance, host, hasSocket && !isTcp ? null : port, string.IsNullOrEmpty(database) ? null : database);
+        var name = string.IsNullOrEmpty(database) ? null : database;
+        if (UsesNamedSocket(console, arguments, host))
+            return new(MySqlEngine.Instance, host, Port: null, name);
+        return new(MySqlEngine.Instance, host, port, name);
+    }
+
+    /// <summary>The client uses a socket only for <c>localhost</c>, and only unless the protocol is TCP.</summary>
+    private static bool UsesNamedSocket(CliContext console, ClientArguments arguments, string host)
+    {
+        var requiresTcp = "tcp".Equals(arguments.Find("protocol"), StringComparison.OrdinalIgnoreCase);
+        if (requiresTcp || host != DatabaseAddress.LocalHost)
+            return false;
+        return arguments.Has("socket") || console.GetVariable("MYSQL_UNIX_PORT") is not null;
     }
 
     private static IEnumerable<string> ListFiles(CliContext console, ClientArguments arguments)

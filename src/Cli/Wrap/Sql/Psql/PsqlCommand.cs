@@ -8,10 +8,18 @@ internal sealed partial record PsqlCommand(string Text, string Name, List<string
 {
     internal bool IsQuit => Name is "q" or "quit";
 
+    /// <inheritdoc cref="Parse"/>
+    internal static string ReadName(string line) =>
+        string.Concat(line.Skip(1).TakeWhile(character => character != '\\' && !char.IsWhiteSpace(character)));
+
+    /// <summary>Returns the length of a command that does not run, without evaluating its arguments.</summary>
+    /// <inheritdoc cref="Parse"/>
+    internal static int Measure(string line) => ReadName(line) is "copy" or "!" ? line.Length : SkippedRegex().Match(line).Length;
+
     /// <param name="line">A line from its backslash on.</param>
     internal static PsqlCommand Parse(string line, PsqlVariables variables)
     {
-        var name = string.Concat(line.Skip(1).TakeWhile(character => character != '\\' && !char.IsWhiteSpace(character)));
+        var name = ReadName(line);
         if (name.Equals("copy", StringComparison.OrdinalIgnoreCase))
             return new(line, "copy", []);
 
@@ -33,9 +41,12 @@ internal sealed partial record PsqlCommand(string Text, string Name, List<string
     }
 
     [GeneratedRegex(
-        """\G(?<space>\s*)(?<part>'(?<text>(?>\\.|''|[^'\\])*)'|"[^"]*"|:(?<quote>['"]?)(?<name>\w+)\k<quote>|[^\s\\'"`])""",
+        """\G(?<space>\s*)(?<part>'(?<text>(?>\\.|''|[^'\\])*)'|"[^"]*"|:\{\?(?<tested>\w+)\}|:(?<quote>['"]?)(?<name>\w+)\k<quote>|[^\s\\'"`])""",
         RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex PartRegex();
+
+    [GeneratedRegex("""\A\\(?>'(?>\\.|[^'\\])*'|"[^"]*"|`[^`]*`|[^\\])*(\\\\)?""", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex SkippedRegex();
 
     [GeneratedRegex(@"''|\\([0-7]{1,3}|x[0-9A-Fa-f]{1,2}|.)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex EscapeRegex();
@@ -44,6 +55,8 @@ internal sealed partial record PsqlCommand(string Text, string Name, List<string
     {
         if (part.Groups["text"].Success)
             return EscapeRegex().Replace(part.Groups["text"].Value, escape => Unescape(escape.Value[1..]));
+        if (part.Groups["tested"].Success)
+            return variables.Find(part.Groups["tested"].Value) is null ? "FALSE" : "TRUE";
         var value = part.Groups["name"].Success ? variables.Expand(part.Groups["name"].Value, part.Groups["quote"].Value) : null;
         return value ?? part.Groups["part"].Value;
     }

@@ -91,7 +91,14 @@ internal sealed class PsqlCommandRunner(PsqlSession session, PsqlPlace place)
     {
         var line = $@"\{command.Name} {string.Join(' ', command.Arguments)}".TrimEnd();
         if (command.Name is "g" or "gx" || SqlClientCommands.Translate(line, session.Script.Engine) is not { } sql)
-            throw ClientScript.Refuse($@"this use of \{command.Name}", "Use SQL or the shell instead, with one call for each result that you need.");
+            throw ClientScript.Refuse($@"this use of \{command.Name}", FindAdvice(command.Name));
         session.AddSql(sql, place);
     }
+
+    private static string FindAdvice(string command) => command switch
+    {
+        "gset" => """An approval covers only SQL that is known. Get the value first, and pass it on: psql -v id="$(psql -Atc 'QUERY')" -f FILE""",
+        "gexec" => "An approval covers only SQL that is known. Have the query end each statement with a semicolon, and run: psql -Atc 'QUERY' | psql",
+        _ => "Use SQL or the shell instead, with one call for each result that you need.",
+    };
 }

@@ -123,6 +123,8 @@ internal static partial class PsqlDropIn
             return;
         }
 
+        // A setting with a dot belongs to an application, which can pass a user's identity or a token in it.
+        session.Script.IsPrivate |= name.Contains('.', StringComparison.Ordinal);
         var values = name == "search_path" ? value.Split(',', StringSplitOptions.TrimEntries).Select(ReadSchemaName) : [value];
         session.AddSetting($"SET {name} = {string.Join(", ", values.Select(PsqlVariables.QuoteLiteral))}");
 

@@ -10,6 +10,7 @@ internal sealed partial class PsqlScriptReader(PsqlSession session, string text,
     private const int ScriptErrorExitCode = 3;
 
     private readonly StringBuilder _statement = new();
+    private readonly PsqlBranches _branches = new();
     private int _position;
     private int _lineNumber;
     private int _nextLineStart;
@@ -45,6 +46,7 @@ internal sealed partial class PsqlScriptReader(PsqlSession session, string text,
                 ReadToken();
         }
 
+        _branches.CheckClosed();
         EnterLines(text.Length - 1);
         EndStatement();
     }
@@ -84,6 +86,8 @@ internal sealed partial class PsqlScriptReader(PsqlSession session, string text,
     {
         var token = TokenRegex().Match(text, _position);
         _position += token.Length;
+        if (!_branches.IsActive)
+            return;
         if (token.Groups["name"].Success)
             _statement.Append(session.Variables.Expand(token.Groups["name"].Value, token.Groups["quote"].Value) ?? token.Value);
         else if (_statement.Length > 0 || !token.Groups["blank"].Success)
@@ -110,13 +114,24 @@ internal sealed partial class PsqlScriptReader(PsqlSession session, string text,
         while (depth > 0 && _position < text.Length);
         if (depth > 0)
             throw ClientScript.Refuse("a comment without its end");
-        _statement.Append(text.AsSpan(start.._position));
+        if (_branches.IsActive)
+            _statement.Append(text.AsSpan(start.._position));
     }
 
     private async Task ReadCommandAsync()
     {
-        var command = PsqlCommand.Parse(text[_position..FindLineEnd(_position)], session.Variables);
-        _position += command.Text.Length;
+        var line = text[_position..FindLineEnd(_position)];
+        var commandName = PsqlCommand.ReadName(line);
+        var command = _branches.Evaluates(commandName) ? PsqlCommand.Parse(line, session.Variables) : null;
+        _position += command?.Text.Length ?? PsqlCommand.Measure(line);
+        if (PsqlBranches.IsConditional(commandName))
+            _branches.Apply(commandName, command is null ? null : string.Join(' ', command.Arguments));
+        else if (command is not null)
+            await RunCommandAsync(command);
+    }
+
+    private async Task RunCommandAsync(PsqlCommand command)
+    {
         if (command is { Name: "g" or "gx", Arguments: [] } && _statement.Length > 0)
         {
             var format = session.Format;
@@ -125,9 +140,14 @@ internal sealed partial class PsqlScriptReader(PsqlSession session, string text,
             session.Format = format;
         }
         else if (command.IsQuit)
+        {
             _position = _nextLineStart = text.Length;
+            _branches.CloseAll();
+        }
         else
+        {
             await new PsqlCommandRunner(session, Place).RunAsync(command);
+        }
     }
 
     private void EndStatement()

@@ -121,7 +121,7 @@ internal sealed class PsqlSession(CallContext context)
         var rows = import.ReadsScriptInput ? place.TakeRows?.Invoke() : null;
         Script.Add(CreateEntry(import.Sql, place) with { OpenImportAsync = OpenAsync });
 
-        async Task<FileStream> OpenAsync()
+        async Task<ImportRows> OpenAsync()
         {
             if (rows is null && import.File is null && Script.HasReadStandardInput)
                 throw ClientScript.Refuse("standard input for both the script and its rows", @"Use \copy ... FROM 'FILE'.");
@@ -129,7 +129,7 @@ internal sealed class PsqlSession(CallContext context)
                 return await import.OpenAsync(context.Api, context.Console);
             var file = PrivateFile.CreateTemporary(Path.GetTempPath());
             await file.WriteAsync(Encoding.UTF8.GetBytes(rows), context.Api.CancellationToken);
-            return file;
+            return new(file, ImportRows.InputName);
         }
     }
 
