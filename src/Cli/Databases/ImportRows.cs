@@ -1,7 +1,7 @@
 namespace Cavra.Actors.Cli.Databases;
 
 /// <summary>The rows of an import.</summary>
-/// <param name="Name">What approvers see as their source.</param>
+/// <param name="Name">The file name that approvers see.</param>
 internal sealed record ImportRows(FileStream Content, string Name) : IAsyncDisposable
 {
     /// <summary>The name of rows that were piped or are part of a script. Their temporary file means nothing to an approver.</summary>

@@ -3,11 +3,11 @@ using Cavra.Actors.Runbooks.Databases.Engines;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Checks;
 
-/// <summary>What one statement reads of <c>information_schema</c>.</summary>
+/// <summary>Finds the views of <c>information_schema</c> that a statement reads, and its filters.</summary>
 /// <param name="isCatalogSelected">Whether the script has made that schema its default.</param>
 internal sealed class CatalogRead(string statement, SqlEngine engine, bool isCatalogSelected)
 {
-    /// <summary>Stands for a call such as <c>database()</c> or <c>current_schema()</c>.</summary>
+    /// <summary>The value of <see cref="Schema"/> for a call such as <c>database()</c> or <c>current_schema()</c>.</summary>
     internal const string CurrentSchema = "";
 
     private const string Prefix = "information_schema.";

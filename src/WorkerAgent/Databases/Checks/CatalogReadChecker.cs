@@ -5,7 +5,7 @@ using Cavra.Actors.WorkerAgent.Changes;
 namespace Cavra.Actors.WorkerAgent.Databases.Checks;
 
 /// <summary>
-/// Refuses a wrapped script that would get an incomplete list of databases or tables. It was written for a login of its own, and would skip
+/// Refuses a wrapped script that would get an incomplete list of databases or tables. It was written for another login, and would skip
 /// what Cavra's login cannot see.
 /// </summary>
 internal static class CatalogReadChecker

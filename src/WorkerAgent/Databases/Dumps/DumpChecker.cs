@@ -4,7 +4,7 @@ using Cavra.Actors.WorkerAgent.Execution;
 
 namespace Cavra.Actors.WorkerAgent.Databases.Dumps;
 
-/// <summary>Tries dumps without their rows, so that nobody approves one that cannot succeed.</summary>
+/// <summary>Tries dumps without their rows, so that a dump that cannot succeed costs no approval.</summary>
 internal sealed class DumpChecker(DatabaseStepContext context, StepCommandRunner commands, TimeProvider time)
 {
     /// <summary>Returns null unless a later dump of the run would fail. One after a change is not tried, because it may depend on that.</summary>

@@ -59,7 +59,7 @@ internal sealed class PostgresDumpProgram : DumpProgram
 
     /// <summary>
     /// A dump of the schema checks the versions, the options and the rights on tables. Rights on sequences and row-level security matter only
-    /// for data, so a second trial asks for the data that the user cannot read. It fails at once, unless the command excludes that data.
+    /// for data, so a second trial asks for the data that the user cannot read. It fails unless the command excludes that data.
     /// </summary>
     internal override async Task<DumpProblem?> TryAsync(DumpCommand dump, SqlSession session, DumpTrial runTrial, CancellationToken cancellationToken)
     {
