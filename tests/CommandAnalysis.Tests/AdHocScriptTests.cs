@@ -135,6 +135,24 @@ public sealed class AdHocScriptTests
         Should.Throw<OperationCanceledException>(Tokenize);
     }
 
+    [Fact]
+    public void PlanningScope_RepeatedAnalysis_IsSharedOnlyForEqualArgumentsAndUntilItEnds()
+    {
+        static CommandAnalysisResult Analyze(string? account) =>
+            CommandAnalyzer.Analyze(new() { Argv = ["uptime"] }, isOnHosts: true, account, ["sudo"]);
+        CommandAnalysisResult first;
+
+        using (Runbooks.PlanningScope.OpenIfMissing())
+        {
+            first = Analyze(null);
+            Analyze(null).ShouldBeSameAs(first);
+            Analyze("root").Commands.ShouldContain(command => command.Program == "sudo");
+            SqlTokenizer.Tokenize("SELECT 1", SqlDialect.MySql).ShouldBeSameAs(SqlTokenizer.Tokenize("SELECT 1", SqlDialect.MySql));
+        }
+
+        Analyze(null).ShouldNotBeSameAs(first);
+    }
+
     private static StepCommand BuildCommand(string text) =>
         AdHocRunbookBuilder.BuildRunbook(new(text) { Hosts = ["web-1"] }, out var refusal).ShouldNotBeNull(refusal?.Detail).Steps[0].Command;
 

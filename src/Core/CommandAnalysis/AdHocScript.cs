@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -23,5 +24,7 @@ internal static class AdHocScript
     /// Returns the script as policy reads it, with shorthands such as <c>f{,.bak}</c> and <c>|&amp;</c> written out. Other scripts stay
     /// unchanged, so that stored runbooks keep their decisions.
     /// </summary>
-    public static string ToAnalyzedText(string script) => HasHeader(script) ? ShellScriptParser.ExpandBashShorthands(script) : script;
+    public static string ToAnalyzedText(string script) => HasHeader(script)
+        ? PlanningScope.GetOrCompute((nameof(AdHocScript), script), () => ShellScriptParser.ExpandBashShorthands(script), text => 4L * text.Length)
+        : script;
 }

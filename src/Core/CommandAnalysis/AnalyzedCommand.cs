@@ -129,9 +129,22 @@ internal sealed record CommandAnalysisResult(
     IReadOnlySet<string> Functions
 )
 {
+    private CommandAnalysisResult? _implied;
+
+    /// <summary>A copy with other commands must not keep what the original ones imply.</summary>
+    public IReadOnlyList<AnalyzedCommand> Commands
+    {
+        get;
+        init
+        {
+            field = value;
+            _implied = null;
+        }
+    } = Commands;
+
     /// <summary>The commands whose program is computed at run time, as in <c>$SUDO rm FILE</c>.</summary>
     public IReadOnlyList<AnalyzedCommand> ComputedCommands { get; init; } = [];
 
     /// <summary>What rules must match in addition. See <see cref="Spelling.ImpliedCommandFinder"/>.</summary>
-    internal CommandAnalysisResult Implied { get => field ??= Spelling.ImpliedCommandFinder.Find(this); init; }
+    internal CommandAnalysisResult Implied { get => _implied ??= Spelling.ImpliedCommandFinder.Find(this); init => _implied = value; }
 }

@@ -55,30 +55,6 @@ internal sealed partial class CommandAnalyzer(bool isOnHosts, ImmutableArray<Dec
     // The proof for the script command that is being added, if it has one.
     private ReadOnlyProofResult? _proof;
 
-    /// <summary>Analyzes a command that may run on inventory hosts, optionally as another account through the given programs (sudo, doas).</summary>
-    public static CommandAnalysisResult Analyze(
-        StepCommand command, bool isOnHosts, string? account = null, IEnumerable<string>? becomePrograms = null,
-        ImmutableArray<DeclaredTool> tools = default, bool usesKubeProxy = false, string? directory = null, string[]? parameters = null)
-    {
-        var analyzer = new CommandAnalyzer(isOnHosts, tools, usesKubeProxy) { _directory = directory };
-        if (parameters is not null)
-            analyzer._environment = name => name == ShellDefinition.Positional ? [parameters] : [ShellValueResolver.UnknownValue];
-        if (account is not null)
-        {
-            // Report `become` as a sudo or doas call so that policy rules on those programs also match it.
-            analyzer._account = account;
-            ShellWord[] arguments = [.. BuildBecomeArguments(account, command).Select(a => new ShellWord(a))];
-            foreach (var program in becomePrograms ?? [])
-                analyzer.AddProgram(program, arguments, CommandOrigin.Argv);
-        }
-
-        return analyzer.CollectFacts(command);
-    }
-
-    /// <summary>Analyzes a command as written. Every variable stays a dynamic word, even if it is constant.</summary>
-    public static CommandAnalysisResult Analyze(StepCommand command) =>
-        new CommandAnalyzer(isOnHosts: false) { _isAsWritten = true }.CollectFacts(command);
-
     public static bool IsShell(string program) => Shells.Contains(program);
 
     /// <summary>Builds the sudo arguments that run the command as the given user.</summary>

@@ -43,9 +43,10 @@ internal static partial class SqlStatementClassifier
     {
         if (sql.AsSpan().ContainsAny('\\', '#') || sql.Contains("/*", StringComparison.Ordinal))
             return false;
-        var tokens = SqlTokenizer.Tokenize(sql, dialect).Items.Where(t => !t.Matches("(")).ToList();
-        var starts = tokens.Where((token, i) => !token.Matches(";") && (i == 0 || tokens[i - 1].Matches(";"))).ToList();
-        return starts.Count > 0 && starts.TrueForAll(t => QueryKeywords.Any(t.Matches)) && !HasObviousWrite(sql, dialect);
+        var tokens = SqlTokenizer.Tokenize(sql, dialect).Items.Where(t => !t.Matches("("));
+        var starts = tokens.Prepend(new(SqlTokenKind.Symbol, ";")).Zip(tokens)
+            .Where(pair => pair.First.Matches(";") && !pair.Second.Matches(";")).Select(pair => pair.Second);
+        return starts.Any() && starts.All(t => QueryKeywords.Any(t.Matches)) && !HasObviousWrite(sql, dialect);
     }
 
     public static bool HasObviousWrite(string sql, SqlDialect dialect)

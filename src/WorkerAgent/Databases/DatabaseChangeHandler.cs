@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Cavra.Actors.Databases;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Changes;
@@ -156,6 +157,7 @@ internal sealed class DatabaseChangeHandler(StepCommandRunner commands, NetworkT
 
     private async Task<StepExecutionResult> RunAsync(CommandInvocation invocation, DatabaseWork work, CancellationToken cancellationToken)
     {
+        using var scope = new PlanningScope(CancellationToken.None);
         var step = invocation.Step;
         var database = step.Planned!.Database!;
         var secrets = await SqlSecretValues.LoadAsync(step, cancellationToken);

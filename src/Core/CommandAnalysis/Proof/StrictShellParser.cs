@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.CommandAnalysis.Proof;
 
@@ -27,7 +28,11 @@ internal sealed partial class StrictShellParser
 
     private char Current => Peek(0);
 
-    public static StrictShellParseResult Parse(string text, bool isBash, bool allowsBracesInHereDocuments = false)
+    public static StrictShellParseResult Parse(string text, bool isBash, bool allowsBracesInHereDocuments = false) =>
+        PlanningScope.GetOrCompute(
+            (text, isBash, allowsBracesInHereDocuments), () => ParseText(text, isBash, allowsBracesInHereDocuments), _ => 64L * text.Length);
+
+    private static StrictShellParseResult ParseText(string text, bool isBash, bool allowsBracesInHereDocuments)
     {
         ThrowUnlessSupported(!text.Any(c => char.IsControl(c) && c is not ('\n' or '\t')), "a control character");
         var script = new StrictShellParseResult { AllowsBracesInHereDocuments = allowsBracesInHereDocuments };

@@ -9,12 +9,16 @@ namespace Cavra.Actors.CommandAnalysis.Sql;
 internal sealed class SqlTokenizer
 {
     private const int LongTextLength = 16 * 1024;
+    private const long TokenBytes = 48;
 
     // PostgreSQL truncates longer identifiers, so two different names could mean the same thing.
     private const int MaxNameBytes = 63;
     private const string OperatorCharacters = "+-*/<>=~!@#%^&|`?";
 
     private static readonly SearchValues<char> NonStandardOperatorCharacters = SearchValues.Create("~!@#%^&|`?");
+
+    private static readonly SearchValues<char> ControlCharacters = SearchValues.Create(
+        [.. Enumerable.Range(0, 256).Select(code => (char)code).Where(c => char.IsControl(c) && c is not ('\t' or '\n' or '\r'))]);
 
     private static readonly string[] LongSymbols = ["<=>", "->>", "->", "<=", ">=", "<>", "!=", "==", "||", "&&", "<<", ">>", ":=", "::"];
 
@@ -34,10 +38,10 @@ internal sealed class SqlTokenizer
     public static SqlTokenizeResult Tokenize(string text, SqlDialect dialect)
     {
         // A short text can belong to a static initializer, which must never be cancelled.
-        if (text.Length < LongTextLength)
-            return ReadTokens(text, dialect);
-        PlanningScope.Cancellation.ThrowIfCancellationRequested();
-        return PlanningScope.GetOrCompute((text, dialect), () => ReadTokens(text, dialect));
+        if (text.Length >= LongTextLength)
+            PlanningScope.Cancellation.ThrowIfCancellationRequested();
+        return PlanningScope.GetOrCompute(
+            (text, dialect), () => ReadTokens(text, dialect), tokens => (4L * text.Length) + (TokenBytes * tokens.Items.Count));
     }
 
     private static SqlTokenizeResult ReadTokens(string text, SqlDialect dialect)
@@ -62,20 +66,20 @@ internal sealed class SqlTokenizer
 
     /// <summary>Finds backslashes or backticks that encodings such as GBK would merge into the character before.</summary>
     private static bool DependsOnEncoding(string text) =>
-        text.Index().Any(c => c is { Item: '\\' or '`', Index: > 0 } && !char.IsAscii(text[c.Index - 1]));
+        !Ascii.IsValid(text) && text.Index().Any(c => c is { Item: '\\' or '`', Index: > 0 } && !char.IsAscii(text[c.Index - 1]));
 
-    private static bool HasControlCharacters(string text) => text.Index().Any(c => c.Item switch
-    {
-        '\t' or '\n' => false,
-        '\r' => !text.AsSpan(c.Index).StartsWith("\r\n"),
-        _ => char.IsControl(c.Item),
-    });
+    private static bool HasControlCharacters(string text) =>
+        text.AsSpan().ContainsAny(ControlCharacters) || text.AsSpan().Count('\r') != text.AsSpan().Count("\r\n");
 
     private void ReadToken()
     {
         var c = Peek();
         if (c <= ' ')
             _position++;
+        else if (c is '(' or ')' or ',' or ';')
+            AddPunctuation(c);
+        else if (IsWordStart(c))
+            ReadWord();
         else if (IsAtText("--") || (c == '#' && Has(SqlTokenRules.HashComments)))
             ReadLineComment();
         else if (IsAtText("/*"))
@@ -92,8 +96,6 @@ internal sealed class SqlTokenizer
             ReadClientCommand();
         else if (char.IsAsciiDigit(c) || (c == '.' && char.IsAsciiDigit(Peek(1))))
             ReadNumber();
-        else if (IsWordStart(c))
-            ReadWord();
         else if (c is '@' or '?' && Has(SqlTokenRules.Variables))
             AddToken(SqlTokenKind.Value, c == '?'
                 ? _position + 1
@@ -133,7 +135,8 @@ internal sealed class SqlTokenizer
             return;
         }
 
-        SkipComment(FindEndOfSequence(_position, c => c != '\n' && (c != '\r' || !Has(SqlTokenRules.CarriageReturns))));
+        var length = _text.AsSpan(_position).IndexOfAny(Has(SqlTokenRules.CarriageReturns) ? "\n\r" : "\n");
+        SkipComment(length < 0 ? _text.Length : _position + length);
     }
 
     private void ReadBlockComment()
@@ -182,6 +185,15 @@ internal sealed class SqlTokenizer
         var dependsOnSettings = Has(SqlTokenRules.BackslashEscapes) || (Has(SqlTokenRules.EscapeStrings) && kind == SqlTokenKind.String);
         for (_position++; _position < _text.Length; _position++)
         {
+            // Only quotes, backslashes and what follows a backslash need a closer look.
+            if (backslashes == 0)
+            {
+                var rest = _text.AsSpan(_position);
+                var plainLength = rest.IndexOfAny(quote, '\\') is >= 0 and var next ? next : rest.Length - 1;
+                value.Append(_text, _position, plainLength);
+                _position += plainLength;
+            }
+
             var c = Peek();
             var isAfterEscape = backslashes % 2 == 1;
             backslashes = c == '\\' ? backslashes + 1 : 0;
@@ -288,6 +300,13 @@ internal sealed class SqlTokenizer
         if (!_text.AsSpan(_position, length).ContainsAny(NonStandardOperatorCharacters))
             length = Math.Max(1, _text.AsSpan(_position, length).TrimEnd("+-").Length);
         AddToken(SqlTokenKind.Symbol, _position + length);
+    }
+
+    /// <summary>Half of a long list's tokens are these, so they share their strings.</summary>
+    private void AddPunctuation(char c)
+    {
+        _tokens.Add(new SqlToken(SqlTokenKind.Symbol, c switch { '(' => "(", ')' => ")", ',' => ",", _ => ";" }));
+        _position++;
     }
 
     private void AddToken(SqlTokenKind kind, int end)

@@ -42,6 +42,7 @@ public sealed class PlanCompiler
     /// <summary>Compiles the plan. Problems are ordered by priority, and the first one supplies the response's error code.</summary>
     public static CompiledPlan Compile(CompileRequest request)
     {
+        using var scope = PlanningScope.OpenIfMissing();
         if (request is not { IsUnattended: true, OmitsDefaultProtection: false, InspectsChanges: true })
             return CompileOnce(request);
 

@@ -41,8 +41,10 @@ internal sealed class CredentialPathMatcher(IEnumerable<string> patterns)
 
     private static readonly string[] KeyFolders = ["ssl", "tls", "pki", "private", "keys", "secrets"];
 
-    private readonly (PathPattern Path, bool IsDirectory)[] _patterns =
-        [.. patterns.Select(text => (new PathPattern([], text.StartsWith('/')).Append(text), text.EndsWith('/')))];
+    private readonly (PathPattern Path, bool IsDirectory)[] _patterns = [.. patterns.Select(Parse)];
+
+    private readonly (ImmutableArray<string> Names, bool IsDirectory)[] _locations =
+        [.. patterns.Select(Parse).SelectMany(pattern => ListLocations(pattern.Path), (pattern, names) => (names, pattern.IsDirectory))];
 
     /// <summary>Returns whether reading the path can reveal a credential file.</summary>
     /// <param name="isRecursive">Whether everything below the path is read too.</param>
@@ -52,21 +54,36 @@ internal sealed class CredentialPathMatcher(IEnumerable<string> patterns)
             return false;
         if (path.Names is [.., var folder, "*"] ? KeyFolders.Contains(folder) : isRecursive && KeyFolders.Contains(path.Names.LastOrDefault()))
             return true;
-        return Array.Exists(_patterns, pattern => MatchesFromRoot(path, pattern.Path, pattern.IsDirectory, isRecursive)
-            || MatchesAnywhere(path, pattern.Path, pattern.IsDirectory, isRecursive));
+        return Array.Exists(_locations, location => MatchesFromRoot(path, location.Names, location.IsDirectory, isRecursive))
+            || Array.Exists(_patterns, pattern => MatchesAnywhere(path, pattern.Path, pattern.IsDirectory, isRecursive));
     }
 
-    private static bool MatchesFromRoot(PathPattern path, PathPattern pattern, bool isDirectory, bool isRecursive)
+    private static (PathPattern Path, bool IsDirectory) Parse(string text) =>
+        (new PathPattern([], text.StartsWith('/')).Append(text), text.EndsWith('/'));
+
+    /// <summary>Hidden files with a relative pattern are known to be in home directories.</summary>
+    private static ImmutableArray<string>[] ListLocations(PathPattern pattern) => pattern switch
     {
-        if (!path.IsAbsolute)
-            return false;
-        // Hidden files with a relative pattern are known to be in home directories.
-        ImmutableArray<string>[] locations = pattern.IsAbsolute ? [pattern.Names]
-            : pattern.Names is [['.', ..], ..] ? [["root", .. pattern.Names], ["home", "*", .. pattern.Names]]
-            : [];
-        return Array.Exists(locations, names => (isRecursive || path.Names.Length >= names.Length)
-            && (isDirectory || !IsDirectoryWildcard(path, names.Length - 1))
-            && path.Names.Zip(names).All(pair => CanBeKnownName(pair.First, pair.Second)));
+        { IsAbsolute: true } => [pattern.Names],
+        { Names: [['.', ..], ..] } => [["root", .. pattern.Names], ["home", "*", .. pattern.Names]],
+        _ => [],
+    };
+
+    private static bool MatchesFromRoot(PathPattern path, ImmutableArray<string> names, bool isDirectory, bool isRecursive) =>
+        path.IsAbsolute && (isRecursive || path.Names.Length >= names.Length)
+        && (isDirectory || !IsDirectoryWildcard(path, names.Length - 1))
+        && CanBeKnownNames(path.Names.AsSpan(), names.AsSpan());
+
+    /// <summary>Compares as many names as both paths have.</summary>
+    private static bool CanBeKnownNames(ReadOnlySpan<string> names, ReadOnlySpan<string> wanted)
+    {
+        for (var i = 0; i < Math.Min(names.Length, wanted.Length); i++)
+        {
+            if (!CanBeKnownName(names[i], wanted[i]))
+                return false;
+        }
+
+        return true;
     }
 
     /// <summary>An absolute pattern also matches below other directories, such as a backup or a container's file system.</summary>
@@ -78,7 +95,7 @@ internal sealed class CredentialPathMatcher(IEnumerable<string> patterns)
         {
             var isComplete = start + wanted.Length <= names.Length || (isRecursive && !pattern.IsAbsolute);
             if (isComplete && (isDirectory || !IsDirectoryWildcard(path, start + wanted.Length - 1)) && NamesFile(names[start], wanted[0], isLog)
-                && names.Skip(start + 1).Zip(wanted.Skip(1)).All(pair => CanBeKnownName(pair.First, pair.Second)))
+                && CanBeKnownNames(names.AsSpan()[(start + 1)..], wanted.AsSpan()[1..]))
                 return true;
         }
 

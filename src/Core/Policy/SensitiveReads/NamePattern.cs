@@ -13,6 +13,8 @@ internal static class NamePattern
     {
         if (!HasWildcard(first) && !HasWildcard(second))
             return first == second;
+        if (first is [var head, ..] && second is [var otherHead, ..] && (Differ(head, otherHead) || Differ(first[^1], second[^1])))
+            return false;
         // current[j] is whether the first i characters of one pattern and the first j of the other can match the same text.
         var (current, next) = (new bool[second.Length + 1], new bool[second.Length + 1]);
         current[0] = true;
@@ -35,4 +37,6 @@ internal static class NamePattern
             Array.Clear(next);
         }
     }
+
+    private static bool Differ(char first, char second) => first != second && first is not ('*' or '?') && second is not ('*' or '?');
 }

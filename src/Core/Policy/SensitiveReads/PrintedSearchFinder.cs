@@ -1,5 +1,6 @@
 using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.SensitiveReads;
@@ -21,7 +22,7 @@ internal sealed class PrintedSearchFinder
         _facts = facts;
         _paths = new ScriptPathResolver(question.Command, facts, question.WorkingDirectory, isOnHosts: true);
         _commands = [.. facts.Commands.Where(command => !command.HasVariants)];
-        _matcher = new(data.CredentialFiles);
+        _matcher = PlanningScope.GetOrCompute(data.CredentialFiles, () => new CredentialPathMatcher(data.CredentialFiles), _ => 0);
         _hasOwnPatterns = !data.OwnCredentialFiles.IsEmpty;
         _leavesHost = _commands.Exists(EntersOtherFileSystem);
     }

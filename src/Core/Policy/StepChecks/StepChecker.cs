@@ -1,5 +1,6 @@
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
 
@@ -20,6 +21,7 @@ public static class StepChecker
     /// </summary>
     public static StepCheckResult CheckStep(StepCheckRequest request, int stepNumber)
     {
+        using var scope = PlanningScope.OpenIfMissing();
         var step = request.Plan.Steps[stepNumber - 1];
         if (FindDenial(request, step) is { } denial)
             return denial;

@@ -1,4 +1,5 @@
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
@@ -55,6 +56,7 @@ public static class WorkerPolicyChecker
 
     private static string? EvaluateVariant(PlannedStep step, PolicyData data, EnvironmentProfile profile, ValidationMode? mode, bool isRollback)
     {
+        using var scope = PlanningScope.OpenIfMissing();
         var planned = isRollback ? step.RollbackDecision ?? step.Decision : step.Decision;
         if (planned.Verdict == Verdict.Deny)
             return planned.Reason;

@@ -42,10 +42,9 @@ public static class SqlScript
     /// <summary>Returns the statements with the server's own placeholders. If the text is invalid, returns none and sets the message.</summary>
     public static ImmutableArray<SqlStatement> Parse(StepCommand command, SqlEngine engine, out string? problem)
     {
-        var statements = SqlTransactionBlock.Unwrap(Split(command, engine, out var tokens), engine)
-            .ConvertAll(each => SqlImport.ReadMarked(each, engine));
-        problem = FindProblem(command, tokens, statements, engine);
-        return problem is null ? [.. statements.Select(statement => SqlParameterTypes.ReadMarkers(statement, engine))] : [];
+        var script = PlanningScope.GetOrCompute((command, engine), () => ParseCommand(command, engine), _ => 4L * command.Argv[0].Length);
+        problem = script.Problem;
+        return script.Statements;
     }
 
     /// <summary>Returns whether the statement only changes a setting of its session.</summary>
@@ -72,6 +71,15 @@ public static class SqlScript
             ? "Where these statements end depends on the server's settings. Send one at a time, and write '' for a quote in a string."
                 + engine.Scripts.AdviseOnUnclearEnd(sql)
             : null;
+
+    private static ParsedScript ParseCommand(StepCommand command, SqlEngine engine)
+    {
+        var statements = SqlTransactionBlock.Unwrap(Split(command, engine, out var tokens), engine)
+            .ConvertAll(each => SqlImport.ReadMarked(each, engine));
+        return FindProblem(command, tokens, statements, engine) is { } problem
+            ? new([], problem)
+            : new([.. statements.Select(statement => SqlParameterTypes.ReadMarkers(statement, engine))], null);
+    }
 
     private static string AddSemicolon(string text) =>
         text.Contains("--", StringComparison.Ordinal) || text.Contains('#', StringComparison.Ordinal) ? text + "\n;" : text + ";";
@@ -117,7 +125,7 @@ public static class SqlScript
             if (token.Matches(";"))
             {
                 if (hasTokens)
-                    statements.Add(new(text.Append(source[copied..start]).ToString().Trim(), [.. values]));
+                    statements.Add(new(text.Append(source.AsSpan(copied..start)).ToString().Trim(), [.. values]));
                 text.Clear();
                 values.Clear();
                 copied = range.End.Value;
@@ -138,4 +146,6 @@ public static class SqlScript
 
     private static string ReadDigits(string text, int start) =>
         text.AsSpan(start).IndexOfAnyExceptInRange('0', '9') is >= 0 and var length ? text.Substring(start, length) : text[start..];
+
+    private sealed record ParsedScript(ImmutableArray<SqlStatement> Statements, string? Problem);
 }

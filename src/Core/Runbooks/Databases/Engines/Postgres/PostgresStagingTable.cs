@@ -12,6 +12,8 @@ public static class PostgresStagingTable
     public static bool IsCreatedBy(string statement)
     {
         var tokens = SqlTokenizer.Tokenize(statement, SqlDialect.Postgres);
+        if (tokens.Items is not [{ Text: "create" }, ..])
+            return false;
         SqlToken[] items = [.. tokens.Items];
         if (items is [.. var definition, { Text: "on" }, { Text: "commit" }, { Text: "drop" }])
             items = definition;
