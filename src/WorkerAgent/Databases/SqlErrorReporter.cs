@@ -17,13 +17,20 @@ internal static class SqlErrorReporter
     /// <summary>Runs the work of one statement, so that a report of its error names the statement.</summary>
     internal static async Task<T> TrackAsync<T>(int index, Task<T> work)
     {
+        await TrackAsync(() => index, work);
+        return await work;
+    }
+
+    /// <param name="getIndex">Returns the position of the statement that the work has reached.</param>
+    internal static async Task TrackAsync(Func<int> getIndex, Task work)
+    {
         try
         {
-            return await work;
+            await work;
         }
         catch (DbException error)
         {
-            error.Data[StatementKey] = index + 1;
+            error.Data[StatementKey] = getIndex() + 1;
             throw;
         }
     }

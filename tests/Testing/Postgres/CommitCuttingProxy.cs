@@ -9,6 +9,7 @@ public sealed class CommitCuttingProxy : IDisposable
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly int _serverPort;
     private Cut? _nextCut;
+    private int _roundTrips;
 
     public CommitCuttingProxy(int serverPort)
     {
@@ -19,6 +20,9 @@ public sealed class CommitCuttingProxy : IDisposable
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
+    /// <summary>How often the server has reported that it is ready for the next query.</summary>
+    public int RoundTrips => _roundTrips;
+
     /// <summary>Drops the next <c>COMMIT</c>, or else its reply, runs the fault, and closes the connection. Completes when it has.</summary>
     public Task CutNextCommitAsync(bool isDelivered, Func<Task> fault)
     {
@@ -28,13 +32,14 @@ public sealed class CommitCuttingProxy : IDisposable
 
     public void Dispose() => _listener.Dispose();
 
-    private static async Task CopyUntilAsync(TcpClient from, TcpClient to, Func<bool> shouldStopAtCommit)
+    private async Task CopyUntilAsync(TcpClient from, TcpClient to, Func<bool> shouldStopAtCommit)
     {
         var buffer = new byte[65536];
         while (await from.GetStream().ReadAsync(buffer) is > 0 and var count)
         {
             if (buffer.AsSpan(0, count).IndexOf("COMMIT\0"u8) >= 0 && shouldStopAtCommit())
                 return;
+            Interlocked.Add(ref _roundTrips, buffer.AsSpan(0, count).Count("Z\0\0\0\x05"u8));
             await to.GetStream().WriteAsync(buffer.AsMemory(0, count));
         }
     }

@@ -24,11 +24,23 @@ internal static class PostgresStatementInspector
         await using var session = await context.Connections.OpenSessionAsync(_ => { }, cancellationToken);
         await session.ExecuteAsync("BEGIN READ ONLY; SET LOCAL lock_timeout = '2s'; SET LOCAL idle_in_transaction_session_timeout = '10s'", cancellationToken);
         var statements = new List<SqlStatement>();
+        var parsedShapes = new HashSet<string>(StringComparer.Ordinal);
         foreach (var statement in context.Statements)
         {
             statements.Add(await ApplyTypesAsync(session, statement, cancellationToken));
-            if (await TryParseAsync(session, statements[^1], cancellationToken) && PostgresRowScript.SetsSearchPath(statement.Text))
+            // Parsing only takes the tables' locks, which an earlier statement of the same shape already has.
+            var shape = PostgresRowScript.FindShape(statements[^1].Text);
+            if ((shape is not null && parsedShapes.Contains(shape)) || !await TryParseAsync(session, statements[^1], cancellationToken))
+                continue;
+            if (shape is not null)
+            {
+                parsedShapes.Add(shape);
+            }
+            else if (PostgresRowScript.SetsSearchPath(statement.Text))
+            {
                 await session.QueryAsync(statement, cancellationToken);
+                parsedShapes.Clear();
+            }
         }
 
         var warning = await CheckRowSecurityAsync(session, cancellationToken);

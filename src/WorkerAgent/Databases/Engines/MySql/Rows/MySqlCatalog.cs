@@ -14,6 +14,7 @@ internal sealed class MySqlCatalog(MySqlRowConnection connection, bool refusesUn
     private readonly Dictionary<(string Schema, string Table), MySqlTable> _tables = [];
     private readonly HashSet<(string Table, string Event)> _checkedEvents = [];
     private readonly Dictionary<(string Table, string Event), UnseenCascade> _hiddenKeys = [];
+    private readonly HashSet<string> _checkedNames = new(StringComparer.Ordinal);
     private readonly MySqlForeignKeyReader _foreignKeys = new(connection);
 
     internal async Task<MySqlTable> ReadAsync(string schema, string name)
@@ -94,7 +95,9 @@ internal sealed class MySqlCatalog(MySqlRowConnection connection, bool refusesUn
     {
         var names = string.Join(", ", SqlStatementAnalyzer.ListNames(sql, MySqlEngine.Instance)
             .Select(name => (name.Contains('.', StringComparison.Ordinal) ? name : $"{connection.Schema}.{name}").ToLowerInvariant())
-            .Distinct(StringComparer.Ordinal).Select(MySqlValueCodec.FormatText));
+            .Where(_checkedNames.Add).Select(MySqlValueCodec.FormatText));
+        if (names.Length == 0)
+            return;
         var found = await connection.QueryTextAsync($"""
             SELECT 'view', table_name FROM information_schema.tables
             WHERE table_type = 'VIEW' AND LOWER(CONVERT(CONCAT(table_schema, '.', table_name) USING utf8mb4)) IN ({names});

@@ -37,6 +37,12 @@ internal sealed class MySqlRowCapture
     /// <summary>The count on an ordinary connection, which includes the rows that an update has left as they were.</summary>
     internal long? MatchedRows { get; private set; }
 
+    internal MySqlTable Table => _table;
+
+    /// <summary>Whether the statement names its row by the primary key, which no update or deletion can give to another row.</summary>
+    internal bool NamesRow => _statement.Values.IsEmpty && !_table.Columns.Any(column => column.HasSequence)
+        && MySqlKeyLookup.ListComparedColumns(_statement.Text, _syntax).Select(_table.FindColumn).ToHashSet().SetEquals(_table.Key);
+
     internal static bool Inserts(MySqlChangeSyntax syntax) => syntax.Kind is not (MySqlChangeKind.Update or MySqlChangeKind.Delete);
 
     /// <summary>Makes all checks that need no row, so that no lock is held during them.</summary>
@@ -91,6 +97,29 @@ internal sealed class MySqlRowCapture
     internal async Task<TableChange?> RunAsync()
     {
         var (before, after, count) = Inserts(_syntax) ? await InsertAsync() : await ChangeAsync();
+        return Compare(before, after, count);
+    }
+
+    /// <summary>Returns the query for the keys of the rows that an update or deletion selects.</summary>
+    /// <param name="furtherValues">Follows the keys in the select list.</param>
+    internal SqlExcerptBuilder CreateKeyQuery(string furtherValues = "")
+    {
+        var alias = _statement.Text[_syntax.Alias];
+        var keys = string.Join(", ", _table.Key.Select(key => _table.Columns[key].Codec.FormatRead($"{alias}.{_table.Columns[key].QuotedName}")));
+        return new SqlExcerptBuilder(_statement)
+            .Append($"SELECT {keys}{furtherValues} FROM ").Append(_syntax.Tables).Append(" ").Append(_syntax.Selection);
+    }
+
+    /// <summary>Runs an update or deletion whose rows are locked, and returns the server's count.</summary>
+    internal async Task<long> ExecuteAsync(List<string?[]> before)
+    {
+        _unseen = await _catalog.RefuseCascadesAsync(_table, before, _syntax.Kind == MySqlChangeKind.Delete ? null : ListUpdatedColumns());
+        return await _connection.ExecuteAsync(_statement);
+    }
+
+    /// <inheritdoc cref="RunAsync"/>
+    internal TableChange? Compare(List<string?[]> before, List<string?[]> after, long count)
+    {
         var sides = before.Select(row => new RowChange(row, null)).Concat(after.Select(row => new RowChange(null, row)));
         var change = new TableChange(_table.Definition, RowChange.Pair(sides, _table.Key).FindAll(HasStoredDifference)) { UnseenCascade = _unseen };
         AffectedRows = count;
@@ -104,14 +133,10 @@ internal sealed class MySqlRowCapture
 
     private async Task<(List<string?[]> Before, List<string?[]> After, long Count)> ChangeAsync()
     {
-        var alias = _statement.Text[_syntax.Alias];
-        var keys = string.Join(", ", _table.Key.Select(key => _table.Columns[key].Codec.FormatRead($"{alias}.{_table.Columns[key].QuotedName}")));
-        var query = new SqlExcerptBuilder(_statement).Append($"SELECT {keys} FROM ").Append(_syntax.Tables).Append(" ").Append(_syntax.Selection);
         var limit = _syntax.HasLimit ? "" : FormattableString.Invariant($" LIMIT {RowLimits.MaxRows + 1}");
-        var found = await QueryExcerptAsync(query.Append(limit), _table.Key);
+        var found = await QueryExcerptAsync(CreateKeyQuery().Append(limit), _table.Key);
         var before = await _connection.ReadMatchingAsync(_table, _table.Key, found.DistinctBy(_table.Definition.FormatKey));
-        _unseen = await _catalog.RefuseCascadesAsync(_table, before, _syntax.Kind == MySqlChangeKind.Delete ? null : ListUpdatedColumns());
-        var count = await _connection.ExecuteAsync(_statement);
+        var count = await ExecuteAsync(before);
         return (before, await _connection.ReadMatchingAsync(_table, _table.Key, before), count);
     }
 

@@ -123,28 +123,12 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
     }
 
     /// <summary>Runs a query of values that <see cref="MySqlValueCodec.FormatRead"/> has converted. The rows' other columns stay null.</summary>
-    internal async Task<List<string?[]>> QueryAsync(SqlStatement query, MySqlTable table, int[] columns)
-    {
-        await using var command = await PrepareAsync(query);
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        var rows = new List<string?[]>();
-        while (await reader.ReadAsync(cancellationToken))
-        {
-            var row = new string?[table.Columns.Length];
-            foreach (var (position, column) in columns.Index())
-            {
-                if (reader.GetValue(position) is not byte[] bytes)
-                    continue;
-                if ((_readBytes += bytes.Length) > RowLimits.MaxBytes * 4L)
-                    throw RowChangeException.ForTooManyBytes();
-                row[column] = table.Columns[column].Codec.Decode(bytes);
-            }
+    internal Task<List<string?[]>> QueryAsync(SqlStatement query, MySqlTable table, int[] columns) =>
+        QueryAsync(query, reader => ReadRow(reader, table, columns));
 
-            rows.Add(row);
-        }
-
-        return rows.Count > RowLimits.MaxRows ? throw RowChangeException.ForTooManyRows() : rows;
-    }
+    /// <summary>Does the same for a query of keys, each of which is followed by a number.</summary>
+    internal Task<List<(int Number, string?[] Row)>> QueryNumberedKeysAsync(string query, MySqlTable table) =>
+        QueryAsync(new(query, []), reader => (reader.GetInt32(table.Key.Length), ReadRow(reader, table, table.Key)));
 
     internal Task<List<string?[]>> ReadRowsAsync(MySqlTable table, string condition, bool locks)
     {
@@ -188,6 +172,31 @@ internal sealed class MySqlRowConnection(MySqlSession session, CancellationToken
         byte[] bytes => Encoding.UTF8.GetString(bytes),
         _ => Convert.ToString(value, CultureInfo.InvariantCulture),
     };
+
+    private async Task<List<T>> QueryAsync<T>(SqlStatement query, Func<DbDataReader, T> read)
+    {
+        await using var command = await PrepareAsync(query);
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        var rows = new List<T>();
+        while (await reader.ReadAsync(cancellationToken))
+            rows.Add(read(reader));
+        return rows.Count > RowLimits.MaxRows ? throw RowChangeException.ForTooManyRows() : rows;
+    }
+
+    private string?[] ReadRow(DbDataReader reader, MySqlTable table, int[] columns)
+    {
+        var row = new string?[table.Columns.Length];
+        foreach (var (position, column) in columns.Index())
+        {
+            if (reader.GetValue(position) is not byte[] bytes)
+                continue;
+            if ((_readBytes += bytes.Length) > RowLimits.MaxBytes * 4L)
+                throw RowChangeException.ForTooManyBytes();
+            row[column] = table.Columns[column].Codec.Decode(bytes);
+        }
+
+        return row;
+    }
 
     private async Task ForEachChunkAsync(MySqlTable table, int[] columns, IEnumerable<string?[]> rows, Func<string?[][], Task> query)
     {

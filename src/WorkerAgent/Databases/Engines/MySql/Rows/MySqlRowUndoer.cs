@@ -16,21 +16,11 @@ internal sealed class MySqlRowUndoer(MySqlRowConnection connection, MySqlCatalog
         if (await HasStateAsync(saved, isAfter: false))
             return undo;
         // The reverse order keeps foreign and unique keys satisfied.
-        foreach (var change in saved.Changes.Reverse())
+        var pending = new Stack<TableChange>(saved.Changes);
+        while (pending.TryPeek(out var next))
         {
-            var table = await ReadTableAsync(change.Table);
-            var current = await ReadCurrentAsync(table, change.Rows);
-            var conflicts = change.Rows.Zip(current, (row, now) => new RowChange(row.New, now)).Where(row => Differs(table, row)).ToList();
-            var edits = change.Rows.Zip(current, Reverse).Where(row => Differs(table, row)).ToList();
-            var unseen = await CheckAsync(table, edits);
-            await connection.RestoreAsync(() => WriteAsync(table, edits));
-            var restored = await ReadCurrentAsync(table, edits);
-            if (edits.Zip(restored).Any(pair => Differs(table, new(pair.First.New, pair.Second))))
-                throw new RowChangeException($"the server does not store the earlier values of {table.Name} exactly");
-            if (edits.Count > 0)
-                undo.Changes.Add(new(table.Definition, edits) { UnseenCascade = unseen });
-            if (conflicts.Count > 0)
-                undo.Conflicts.Add(new(table.Definition, conflicts));
+            var table = await ReadTableAsync(next.Table);
+            await UndoAsync(table, TakeIndependent(table, pending), undo);
         }
 
         return undo;
@@ -51,6 +41,21 @@ internal sealed class MySqlRowUndoer(MySqlRowConnection connection, MySqlCatalog
         }
 
         return true;
+    }
+
+    /// <summary>Takes the next change. If it has one row, also takes those after it that do the same to one other row of the table.</summary>
+    private static List<TableChange> TakeIndependent(MySqlTable table, Stack<TableChange> pending)
+    {
+        List<TableChange> group = [pending.Pop()];
+        // Whether a cascade within the table applies depends on the rows that were restored before.
+        if (group[0].Rows is not [var first] || table.Cascades.Exists(cascade => cascade.Child == table.QuotedName))
+            return group;
+
+        HashSet<string> keys = [FormatKey(table, first)];
+        while (pending.TryPeek(out var next) && next.Table.Name == table.Name && next.Rows is [var row]
+            && (row.Old is null, row.New is null) == (first.Old is null, first.New is null) && keys.Add(FormatKey(table, row)))
+            group.Add(pending.Pop());
+        return group;
     }
 
     private static string FormatKey(MySqlTable table, RowChange row) => table.Definition.FormatKey(row.Sides.First());
@@ -76,6 +81,31 @@ internal sealed class MySqlRowUndoer(MySqlRowConnection connection, MySqlCatalog
 
     private static bool DependsOnOrder(MySqlException error) =>
         error.ErrorCode is MySqlErrorCode.DuplicateKeyEntry or MySqlErrorCode.RowIsReferenced2 or MySqlErrorCode.NoReferencedRow2;
+
+    private async Task UndoAsync(MySqlTable table, List<TableChange> changes, RowUndo undo)
+    {
+        var current = await ReadCurrentAsync(table, [.. changes.SelectMany(change => change.Rows)]);
+        var allEdits = new List<RowChange>();
+        var start = 0;
+        foreach (var change in changes)
+        {
+            var found = current.GetRange(start, change.Rows.Count);
+            start += found.Count;
+            var conflicts = change.Rows.Zip(found, (row, now) => new RowChange(row.New, now)).Where(row => Differs(table, row)).ToList();
+            var edits = change.Rows.Zip(found, Reverse).Where(row => Differs(table, row)).ToList();
+            var unseen = await CheckAsync(table, edits);
+            allEdits.AddRange(edits);
+            if (edits.Count > 0)
+                undo.Changes.Add(new(table.Definition, edits) { UnseenCascade = unseen });
+            if (conflicts.Count > 0)
+                undo.Conflicts.Add(new(table.Definition, conflicts));
+        }
+
+        await connection.RestoreAsync(() => WriteAsync(table, allEdits));
+        var restored = await ReadCurrentAsync(table, allEdits);
+        if (allEdits.Zip(restored).Any(pair => Differs(table, new(pair.First.New, pair.Second))))
+            throw new RowChangeException($"the server does not store the earlier values of {table.Name} exactly");
+    }
 
     private async Task<MySqlTable> ReadTableAsync(RowTable saved)
     {

@@ -13,6 +13,7 @@ internal sealed class MySqlScriptRunner(MySqlRowConnection connection, MySqlCata
     private readonly Dictionary<int, MySqlRowCapture> _captures = [];
     private readonly List<TableChange> _changes = [];
     private List<MySqlScriptPart> _parts = [];
+    private int _rowCount;
 
     internal List<SqlResultTable> QueryResults { get; } = [];
 
@@ -21,7 +22,7 @@ internal sealed class MySqlScriptRunner(MySqlRowConnection connection, MySqlCata
     /// <summary>The limit for each of <see cref="StatementResults"/>, or null to keep only excerpts of queries.</summary>
     internal int? MaxResultRows { get; init; }
 
-    private bool FollowsUntried => _changes.Exists(change => change.IsUntried);
+    private bool FollowsUntried { get; set; }
 
     /// <param name="schema">The only schema that <c>USE</c> may select, or null for any.</param>
     internal static List<MySqlScriptPart> Parse(IReadOnlyList<SqlStatement> statements, string? schema) =>
@@ -31,25 +32,68 @@ internal sealed class MySqlScriptRunner(MySqlRowConnection connection, MySqlCata
     internal async Task PrepareAsync()
     {
         _parts = Parse(statements, connection.Schema);
-        await ForEachAsync(async (index, statement, part) =>
+        await ForEachAsync(0, statements.Count, async index =>
         {
-            if (part.Change is { } change)
-                _captures[index] = await MySqlRowCapture.PrepareAsync(connection, catalog, statement, change);
-            else if (part.Kind is MySqlPartKind.Query or MySqlPartKind.Setting)
-                await catalog.RefuseStoredCodeAsync(statement.Text);
+            if (_parts[index].Change is { } change)
+                _captures[index] = await MySqlRowCapture.PrepareAsync(connection, catalog, statements[index], change);
+            else if (_parts[index].Kind is MySqlPartKind.Query or MySqlPartKind.Setting)
+                await catalog.RefuseStoredCodeAsync(statements[index].Text);
         });
     }
 
     /// <summary>Returns the effect of each change.</summary>
     internal async Task<List<TableChange>> ExecuteAsync()
     {
-        await ForEachAsync(MaxResultRows is null ? ExecutePartAsync : ExecuteWithResultAsync);
+        for (var start = 0; start < statements.Count;)
+        {
+            var captures = ListBatch(start);
+            var count = Math.Max(captures.Count, 1);
+            if (count > 1 && await MySqlRowBatch.TryCreateAsync(connection, captures) is { } batch)
+                await ExecuteBatchAsync(start, count, batch);
+            else
+                await ForEachAsync(start, count, ExecuteStatementAsync);
+            start += count;
+        }
+
         return _changes;
+    }
+
+    /// <summary>Lists the next statements that name a row of the same table.</summary>
+    private List<MySqlRowCapture> ListBatch(int start)
+    {
+        if (FollowsUntried || !_captures.TryGetValue(start, out var first))
+            return [];
+        var next = Enumerable.Range(start, MySqlRowBatch.MaxSize).Select(index => _captures.GetValueOrDefault(index));
+        var similar = next.TakeWhile(capture => capture is { NamesRow: true } && capture.Table.Name == first.Table.Name);
+        return [.. similar.OfType<MySqlRowCapture>()];
+    }
+
+    private async Task ExecuteBatchAsync(int start, int count, MySqlRowBatch batch)
+    {
+        var before = await batch.ReadAsync();
+        var counts = new long[count];
+        await ForEachAsync(start, count, async index => counts[index - start] = await _captures[index].ExecuteAsync([.. before[index - start]]));
+        var after = await batch.ReadAsync();
+        await ForEachAsync(start, count, index =>
+        {
+            var number = index - start;
+            AddChange(_captures[index], _captures[index].Compare([.. before[number]], [.. after[number]], counts[number]));
+            return Task.CompletedTask;
+        });
+    }
+
+    private async Task ExecuteStatementAsync(int index)
+    {
+        if (_captures.TryGetValue(index, out var capture))
+            AddChange(capture, await (isTrial ? capture.TryAsync(FollowsUntried) : capture.RunAsync()));
+        else if (MaxResultRows is null)
+            await ExecutePartAsync(index, statements[index], _parts[index]);
+        else
+            await ExecuteWithResultAsync(index, statements[index], _parts[index]);
     }
 
     private Task ExecutePartAsync(int index, SqlStatement statement, MySqlScriptPart part) => part.Kind switch
     {
-        MySqlPartKind.Change => ChangeAsync(_captures[index]),
         MySqlPartKind.Setting => SetAsync(statement),
         MySqlPartKind.Query => QueryAsync(statement),
         MySqlPartKind.RowCount => CountRowsAsync(_captures[index - 1], part.Name!),
@@ -69,7 +113,7 @@ internal sealed class MySqlScriptRunner(MySqlRowConnection connection, MySqlCata
                 break;
             default:
                 await ExecutePartAsync(index, statement, part);
-                StatementResults.Add(new(_captures.GetValueOrDefault(index)?.MatchedRows ?? 0));
+                StatementResults.Add(new(0));
                 break;
         }
     }
@@ -77,13 +121,13 @@ internal sealed class MySqlScriptRunner(MySqlRowConnection connection, MySqlCata
     private static SqlResultTable CreateCountTable(string? title, string column, long count) =>
         new(title, [new(column, "number")], [[count.ToString(CultureInfo.InvariantCulture)]], Continues: false, Truncated: false);
 
-    private async Task ForEachAsync(Func<int, SqlStatement, MySqlScriptPart, Task> run)
+    private async Task ForEachAsync(int start, int count, Func<int, Task> run)
     {
-        foreach (var (index, statement) in statements.Index())
+        foreach (var index in Enumerable.Range(start, count))
         {
             try
             {
-                await SqlErrorReporter.TrackAsync(index, RunAsync(index, statement));
+                await SqlErrorReporter.TrackAsync(() => index, run(index));
             }
             catch (RowChangeException error) when (statements.Count > 1)
             {
@@ -91,19 +135,17 @@ internal sealed class MySqlScriptRunner(MySqlRowConnection connection, MySqlCata
                 throw;
             }
         }
-
-        async Task<bool> RunAsync(int index, SqlStatement statement)
-        {
-            await run(index, statement, _parts[index]);
-            return true;
-        }
     }
 
-    private async Task ChangeAsync(MySqlRowCapture capture)
+    private void AddChange(MySqlRowCapture capture, TableChange? change)
     {
-        _changes.Add(await (isTrial ? capture.TryAsync(FollowsUntried) : capture.RunAsync()) ?? throw RowChangeException.ForUnknownRows());
-        if (_changes.Sum(change => change.Rows.Count) > RowLimits.MaxRows)
+        _changes.Add(change ?? throw RowChangeException.ForUnknownRows());
+        FollowsUntried |= change.IsUntried;
+        _rowCount += change.Rows.Count;
+        if (_rowCount > RowLimits.MaxRows)
             throw RowChangeException.ForTooManyRows();
+        if (MaxResultRows is not null)
+            StatementResults.Add(new(capture.MatchedRows ?? 0));
     }
 
     private async Task SetAsync(SqlStatement statement)

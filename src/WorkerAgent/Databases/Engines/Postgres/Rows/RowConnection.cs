@@ -42,6 +42,25 @@ internal sealed class RowConnection(NpgsqlConnection connection, CancellationTok
         return await ReadRowsAsync(reader, int.MaxValue, RowLimits.MaxBytes) ?? throw RowChangeException.ForTooManyBytes();
     }
 
+    /// <summary>Runs queries whose values are text in one round trip, and passes on the position and the rows of each.</summary>
+    internal async Task QueryBatchAsync(IEnumerable<SqlStatement> queries, Action<int, List<string?[]>> receiveRows)
+    {
+        await using var batch = new NpgsqlBatch(connection);
+        foreach (var query in queries)
+        {
+            var command = new NpgsqlBatchCommand(query.Text);
+            AddParameters(command.Parameters, query.Values);
+            batch.BatchCommands.Add(command);
+        }
+
+        await using var reader = await batch.ExecuteReaderAsync(CommandBehavior.SequentialAccess, cancellationToken);
+        for (var index = 0; index < batch.BatchCommands.Count; index++)
+        {
+            receiveRows(index, await ReadRowsAsync(reader, int.MaxValue, RowLimits.MaxBytes) ?? throw RowChangeException.ForTooManyBytes());
+            await reader.NextResultAsync(cancellationToken);
+        }
+    }
+
     /// <summary>Runs exactly one query to its end, and returns its first rows if they fit on a page.</summary>
     internal async Task<SqlResultTable> QueryExcerptAsync(string title, string statement, IEnumerable<string> values)
     {
@@ -148,11 +167,16 @@ internal sealed class RowConnection(NpgsqlConnection connection, CancellationTok
     private NpgsqlCommand CreateCommand(string statement, IEnumerable<string> values)
     {
         var command = new NpgsqlCommand(statement, connection) { AllResultTypesAreUnknown = true };
-        foreach (var value in values)
-            command.Parameters.Add(new NpgsqlParameter { Value = value, NpgsqlDbType = NpgsqlDbType.Unknown });
-        // Without a positional parameter, Npgsql would split the text at semicolons and run each part.
-        if (command.Parameters.Count == 0)
-            command.Parameters.Add(new NpgsqlParameter { Value = false });
+        AddParameters(command.Parameters, values);
         return command;
+    }
+
+    private static void AddParameters(NpgsqlParameterCollection parameters, IEnumerable<string> values)
+    {
+        foreach (var value in values)
+            parameters.Add(new NpgsqlParameter { Value = value, NpgsqlDbType = NpgsqlDbType.Unknown });
+        // Without a positional parameter, Npgsql would split the text at semicolons and run each part.
+        if (parameters.Count == 0)
+            parameters.Add(new NpgsqlParameter { Value = false });
     }
 }

@@ -12,11 +12,17 @@ namespace Cavra.Actors.WorkerAgent.Databases.Engines.Postgres.Rows;
 /// scan, and stops at the first row above the limit.
 /// </summary>
 /// <param name="Targets">The tables that it names.</param>
-internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targets, bool ReturnsKeys = false)
+/// <param name="KeyQuery">The text around the statement that makes it return keys, or null.</param>
+internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targets, (string Start, string End)? KeyQuery = null)
 {
     internal const string NoChangeMessage = "only INSERT, UPDATE, DELETE and MERGE can be previewed and undone";
 
     private const string LimitMarker = "cavra: too many rows: ";
+
+    internal bool ReturnsKeys => KeyQuery is not null;
+
+    /// <summary>What is sent to the server.</summary>
+    internal SqlStatement Query => KeyQuery is var (start, end) ? Statement with { Text = $"{start}\n{Statement.Text}\n{end}" } : Statement;
 
     /// <param name="keepsResult">Whether the rows of the statement's own <c>RETURNING</c> are needed too.</param>
     internal static async Task<RowStatement> PrepareAsync(RowTransaction transaction, SqlStatement statement, bool keepsResult)
@@ -34,18 +40,18 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
 
         if (statement.Import is not null || queries.Count > 1 || writes is not [var only] || only != queries[0]!["Plan"])
             return new(statement, targets);
-        var wrapped = statement with { Text = Wrap(statement.Text, only, targets[0], keepsResult) };
-        return await IsValidAsync(transaction.Writer, wrapped) ? new(wrapped, targets, ReturnsKeys: true) : new(statement, targets);
+        var wrapped = new RowStatement(statement, targets, FormatKeyQuery(only, targets[0], keepsResult));
+        return await IsValidAsync(transaction.Writer, wrapped.Query) ? wrapped : new(statement, targets);
     }
 
-    /// <summary>Runs the statement, and returns rows of its first target in which only the key is set.</summary>
-    internal async Task<IEnumerable<string?[]>> ExecuteAsync(RowConnection writer)
-    {
-        if (ReturnsKeys)
-            return ExpandKeys(await EnforceLimitAsync(writer.QueryAsync(Statement.Text, Statement.Values)));
-        await (Statement.Import is null ? writer.ExecuteAsync(Statement.Text, Statement.Values) : ImportAsync(writer));
-        return [];
-    }
+    /// <summary>Runs statements that return keys in one round trip.</summary>
+    /// <param name="receiveKeys">Is called for each statement, with rows of its first target in which only the key is set.</param>
+    internal static Task ExecuteAsync(RowConnection writer, List<RowStatement> batch, Action<IEnumerable<string?[]>> receiveKeys) =>
+        EnforceLimitAsync(writer.QueryBatchAsync(batch.Select(each => each.Query), (index, rows) => receiveKeys(batch[index].ExpandKeys(rows))));
+
+    /// <summary>Runs a statement that returns no keys.</summary>
+    internal Task ExecuteAsync(RowConnection writer) =>
+        Statement.Import is null ? writer.ExecuteAsync(Statement.Text, Statement.Values) : ImportAsync(writer);
 
     /// <summary>Also returns the result that the statement would have had as it was written.</summary>
     internal async Task<(IEnumerable<string?[]> Keys, StatementResult Result)> ExecuteWithResultAsync(RowConnection writer, int maxRows)
@@ -54,7 +60,9 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
             return ([], new(await ImportAsync(writer)));
         if (!ReturnsKeys)
             return ([], await writer.QueryResultAsync(Statement, maxRows));
-        var table = (await EnforceLimitAsync(writer.QueryResultAsync(Statement, int.MaxValue))).Table!;
+        var execution = writer.QueryResultAsync(Query, int.MaxValue);
+        await EnforceLimitAsync(execution);
+        var table = (await execution).Table!;
         if (table.Truncated)
             throw RowChangeException.ForTooManyBytes();
 
@@ -82,11 +90,11 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
         return keys.Select(key => Array.ConvertAll(sources, key.ElementAtOrDefault));
     }
 
-    private static async Task<T> EnforceLimitAsync<T>(Task<T> execution)
+    private static async Task EnforceLimitAsync(Task execution)
     {
         try
         {
-            return await execution;
+            await execution;
         }
         catch (PostgresException error) when (error.MessageText.Contains(LimitMarker, StringComparison.Ordinal))
         {
@@ -107,18 +115,19 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
         return named;
     }
 
-    private static string Wrap(string text, JsonNode write, RowTable table, bool keepsResult)
+    /// <summary>A batch gets its values in the binary format, so <c>concat</c> turns each key into its text.</summary>
+    private static (string Start, string End) FormatKeyQuery(JsonNode write, RowTable table, bool keepsResult)
     {
         var returned = keepsResult && write["Output"] is not null ? ", cavra_change.*" : "";
         var keys = table.Key.Select((name, index) => $", {ReadName(write, "Alias")}.{RowText.QuoteName(name)} AS cavra_key{index}");
-        return $"""
-            WITH cavra_change AS (
-            {text}
+        var texts = table.Key.Select((_, index) =>
+            $"CASE pg_catalog.num_nulls(cavra_key{index}) WHEN 0 THEN pg_catalog.concat(cavra_key{index}) END, ");
+        return ("WITH cavra_change AS (", $"""
             {(write["Output"] is null ? "RETURNING 1" : "")}{string.Concat(keys)})
-            SELECT {string.Concat(table.Key.Select((_, index) => $"cavra_key{index}, "))}
+            SELECT {string.Concat(texts)}
                 CASE WHEN row_number() OVER w > {RowLimits.MaxRows} THEN ('{LimitMarker}' || row_number() OVER w)::int END{returned}
             FROM cavra_change WINDOW w AS (ROWS CURRENT ROW)
-            """;
+            """);
     }
 
     private static string ReadName(JsonNode node, string property) => RowText.QuoteName((string)node[property]!);
