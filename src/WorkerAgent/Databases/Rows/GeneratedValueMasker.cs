@@ -21,21 +21,25 @@ internal static class GeneratedValueMasker
     }
 
     /// <summary>Returns whether the change writes times that are rounded, so that two executions in a row could get the same one.</summary>
-    internal static bool HasRoundedTimes(IEnumerable<TableChange> changes) =>
-        ListNewCells(changes).Any(cell => cell.Definition.IsTime ? IsRounded(cell) : QuotesClock(cell));
+    internal static bool HasRoundedTimes(IEnumerable<TableChange> changes) => changes.GroupBy(change => change.Clock).Any(group =>
+    {
+        var clockTexts = FormatClock(group.Key);
+        return ListNewCells(group).Any(cell => cell.Definition.IsTime ? IsRounded(cell) : QuotesClock(cell, clockTexts));
+    });
 
     private static bool IsRounded(Cell cell) => cell.Definition.Type.AsSpan().ContainsAny('0', '1', '2') || IsTruncated(cell);
 
-    /// <summary>Returns whether a text or number contains the clock's second, as <c>:MM:SS</c> or as Unix time.</summary>
-    private static bool QuotesClock(Cell cell)
+    private static bool QuotesClock(Cell cell, List<string> clockTexts) =>
+        !cell.IsInsertedIndirectly && clockTexts.Exists(text => cell.Value.Contains(text, StringComparison.Ordinal));
+
+    /// <summary>Returns how a text or number could contain the clock's second: as <c>:MM:SS</c> or as Unix time.</summary>
+    private static List<string> FormatClock(ExecutionClock clock)
     {
-        if (cell.IsInsertedIndirectly)
-            return false;
-        var start = new DateTimeOffset(cell.Change.Clock.Start, TimeSpan.Zero);
-        var zone = TimeSpan.FromTicks(cell.Change.Clock.ZoneOffset);
+        var start = new DateTimeOffset(clock.Start, TimeSpan.Zero);
+        var zone = TimeSpan.FromTicks(clock.ZoneOffset);
         return new[] { start, start.AddSeconds(1) }
             .SelectMany(time => new FormattableString[] { $":{time + zone:mm:ss}", $"{time.ToUnixTimeSeconds()}" })
-            .Any(text => cell.Value.Contains(FormattableString.Invariant(text), StringComparison.Ordinal));
+            .Select(FormattableString.Invariant).ToList();
     }
 
     /// <summary>Returns whether a time could be the clock's, truncated to seconds and moved by whole minutes.</summary>
