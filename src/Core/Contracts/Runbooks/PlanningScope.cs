@@ -31,7 +31,7 @@ public sealed class PlanningScope : IDisposable
     /// <summary>Opens a scope that is never cancelled. Returns null if the caller already has one.</summary>
     public static PlanningScope? OpenIfMissing() => Current.Value?._results is null ? new(CancellationToken.None) : null;
 
-    /// <summary>Computes a result that many rules need only once for the scope. Nobody may modify it.</summary>
+    /// <summary>Computes a result that many rules need only once for the scope. Callers must not modify it.</summary>
     /// <param name="key">Everything that the result depends on, apart from its type.</param>
     /// <param name="estimateBytes">Returns roughly how much memory the result and its key use.</param>
     public static T GetOrCompute<TKey, T>(TKey key, Func<T> compute, Func<T, long> estimateBytes)

@@ -87,7 +87,7 @@ internal sealed class RowScriptRunner(RowTransaction transaction, IReadOnlyList<
         }
     }
 
-    /// <summary>The server is asked about only the first of the statements that differ in nothing but their literals.</summary>
+    /// <summary>Statements that differ only in their literals share the plan of the first one.</summary>
     private async Task<RowStatement> PrepareChangeAsync(SqlStatement statement)
     {
         var shape = statement.Import is null ? PostgresRowScript.FindShape(statement.Text) : null;

@@ -21,7 +21,7 @@ internal sealed record RowStatement(SqlStatement Statement, List<RowTable> Targe
 
     internal bool ReturnsKeys => KeyQuery is not null;
 
-    /// <summary>What is sent to the server.</summary>
+    /// <summary>The statement inside its key query, if it has one.</summary>
     internal SqlStatement Query => KeyQuery is var (start, end) ? Statement with { Text = $"{start}\n{Statement.Text}\n{end}" } : Statement;
 
     /// <param name="keepsResult">Whether the rows of the statement's own <c>RETURNING</c> are needed too.</param>
