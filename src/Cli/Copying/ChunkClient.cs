@@ -79,6 +79,7 @@ internal sealed class ChunkClient(ApiCommandContext call)
             hash.AppendData(chunk);
             await destination.WriteAsync(chunk, call.CancellationToken);
             progress.Add(chunk.Length);
+            ChunkBufferPool.Return(chunk);
         }
 
         return Convert.ToHexStringLower(hash.GetHashAndReset());
@@ -102,7 +103,30 @@ internal sealed class ChunkClient(ApiCommandContext call)
         || ApiError.IsAnyOf(error.Code, ApiError.RateLimited, ApiError.Unavailable);
 
     private Task<byte[]> LoadChunkAsync(string path, int number) =>
-        SendWithRetryAsync(() => new(HttpMethod.Get, FormattableString.Invariant($"{path}/content?chunk={number}")));
+        RetryAsync(() => ReadIntoPooledBufferAsync(FormattableString.Invariant($"{path}/content?chunk={number}")));
+
+    private async Task<byte[]> ReadIntoPooledBufferAsync(string path)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken);
+        timeout.CancelAfter(ApiTransport.RequestTimeout);
+        try
+        {
+            using var response = await call.Api.OpenAsync(path, cancellationToken: timeout.Token);
+            await using var body = await response.Content.ReadAsStreamAsync(timeout.Token);
+            // A proxy can remove the response's length.
+            var buffer = ChunkBufferPool.Rent(FileCopy.ChunkBytes);
+            var length = await body.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, timeout.Token);
+            return length == buffer.Length ? buffer : buffer[..length];
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException)
+        {
+            throw new UnknownOutcomeException($"lost the connection to the server at {call.Api.Server}: {error.Message}");
+        }
+        catch (OperationCanceledException) when (!call.CancellationToken.IsCancellationRequested)
+        {
+            throw new UnknownOutcomeException($"{call.Api.Server} did not respond within {ApiTransport.RequestTimeout.TotalSeconds:0} s.");
+        }
+    }
 
     private async Task SendChunkAsync(string id, int number, ReadOnlyMemory<byte> chunk)
     {
@@ -125,19 +149,19 @@ internal sealed class ChunkClient(ApiCommandContext call)
         }
     }
 
-    private Task<byte[]> PutAsync(string path, ReadOnlyMemory<byte> chunk) =>
-        SendWithRetryAsync(() => new(HttpMethod.Put, path)
-        {
-            Body = new ReadOnlyMemoryContent(chunk) { Headers = { ContentType = new("application/octet-stream") } },
-        });
+    private Task<byte[]> PutAsync(string path, ReadOnlyMemory<byte> chunk) => RetryAsync(() =>
+    {
+        var body = new ReadOnlyMemoryContent(chunk) { Headers = { ContentType = new("application/octet-stream") } };
+        return call.Api.SendForBytesAsync(new(HttpMethod.Put, path) { Body = body }, call.CancellationToken);
+    });
 
-    private async Task<byte[]> SendWithRetryAsync(Func<ApiCall> createCall)
+    private async Task<byte[]> RetryAsync(Func<Task<byte[]>> send)
     {
         for (var retries = 0; ; retries++)
         {
             try
             {
-                return await call.Api.SendForBytesAsync(createCall(), call.CancellationToken);
+                return await send();
             }
             catch (CliFailureException error) when (retries < MaxRetries && IsTransient(error))
             {

@@ -12,8 +12,8 @@ internal sealed class DownloadWriter(SavedObjectClient server, TransferReporter 
     private const int MaxChunksInFlight = 3;
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-    private readonly byte[] _buffer = new byte[FileCopy.ChunkBytes];
     private readonly Queue<Task> _saving = [];
+    private byte[] _buffer = ChunkBufferPool.Rent(FileCopy.ChunkBytes);
     private int _length;
     private int _chunkCount;
 
@@ -66,9 +66,18 @@ internal sealed class DownloadWriter(SavedObjectClient server, TransferReporter 
         if (++_chunkCount > FileCopy.MaxChunks)
             throw new OrchestratorClientException(ApiError.FileTooLarge, "it has grown beyond 1 GiB");
 
-        _saving.Enqueue(server.SaveChunkAsync(_chunkCount, _buffer[.._length], cancellationToken));
-        _hash.AppendData(_buffer, 0, _length);
-        await reporter.AddAsync(_length);
+        var chunk = _length == _buffer.Length ? _buffer : _buffer[.._length];
+        if (chunk == _buffer)
+            _buffer = ChunkBufferPool.Rent(FileCopy.ChunkBytes);
         _length = 0;
+        _hash.AppendData(chunk);
+        _saving.Enqueue(SaveAsync(_chunkCount, chunk, cancellationToken));
+        await reporter.AddAsync(chunk.Length);
+    }
+
+    private async Task SaveAsync(int number, byte[] chunk, CancellationToken cancellationToken)
+    {
+        await server.SaveChunkAsync(number, chunk, cancellationToken);
+        ChunkBufferPool.Return(chunk);
     }
 }
