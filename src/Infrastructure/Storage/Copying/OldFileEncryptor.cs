@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Copying;
 
-/// <summary>Encrypts the files of earlier releases one row at a time. Each stays readable, and several servers can do this at once.</summary>
+/// <summary>Encrypts the files of earlier releases one row at a time. Each stays readable, and several servers can do this concurrently.</summary>
 internal sealed class OldFileEncryptor(DatabaseExecutor database, StoredFileCipher cipher, IDatabaseDisk disk)
 {
     private const long BytesPerDiskCheck = 64 << 20;

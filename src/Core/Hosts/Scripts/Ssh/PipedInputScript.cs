@@ -5,7 +5,7 @@ namespace Cavra.Actors.Hosts.Scripts.Ssh;
 
 /// <summary>
 /// Builds the shell code that receives all of a command's piped input without writing it to disk as it is. Small input is a file in memory.
-/// Large input is encrypted with a key that only this shell knows, and the command reads it from a pipe. Each method stands in for the other.
+/// Large input is encrypted with a key that only this shell knows, and the command reads it from a pipe. Each is the fallback for the other.
 /// </summary>
 /// <remarks>SSH certificates cover this text, so changing it requires a new <c>FormatLevel</c>.</remarks>
 internal static class PipedInputScript
