@@ -6,6 +6,8 @@ using Cavra.Actors.Cli.Wrap.Kube;
 using Cavra.Actors.Cli.Wrap.Sql.MySql;
 using Cavra.Actors.Cli.Wrap.Sql.Psql;
 using Cavra.Actors.Cli.Wrap.Ssh;
+using Cavra.Actors.Cli.Wrap.Terraform;
+using Cavra.Actors.Runbooks.Clouds.Terraform;
 
 namespace Cavra.Actors.Cli.Wrap;
 
@@ -15,6 +17,9 @@ internal sealed record DropIn(string Name, Func<CallContext, string[], Task<Wrap
 {
     /// <summary>Tells whether the arguments reach no target, so that the real program can have them.</summary>
     internal Func<string[], bool> IsOffline { get; init; } = words => words is ["--version" or "--help"];
+
+    /// <summary>Answers a call that needs no worker, and returns its exit code. Returns null for any other call.</summary>
+    internal Func<CliContext, string[], int?>? RunLocally { get; init; }
 
     /// <summary>Whether any failure stops the script's changes, even one that the real program could have had.</summary>
     internal bool StopsScriptOnFailure { get; init; }
@@ -45,8 +50,12 @@ internal static class DropIns
     /// <summary>Any other program has a drop-in because a cloud lists it.</summary>
     internal static DropIn Find(string name) => All.FirstOrDefault(program => program.Name == name) ?? ForCloud(name);
 
-    private static DropIn ForCloud(string name) =>
-        new(name, (context, words) => CloudDropIn.TranslateAsync(context, name, words)) { IsOffline = words => CloudPrograms.IsOffline(name, words) };
+    private static DropIn ForCloud(string name) => TerraformCommand.IsProgram(name)
+        ? TerraformDropIn.Create(name)
+        : new(name, (context, words) => CloudDropIn.TranslateAsync(context, name, words))
+        {
+            IsOffline = words => CloudPrograms.IsOffline(name, words),
+        };
 
     private static DropIn ForCluster(string name) =>
         new(name, (context, words) => KubeDropIn.TranslateAsync(context, name, words)) { IsOffline = words => KubeArguments.IsOffline(name, words) };

@@ -17,6 +17,8 @@ internal sealed class CloudCommandHandler(StepCommandRunner commands, NetworkTar
     /// <summary>Each command has its own, so it never loads aliases, plugins or credential helpers that an earlier step left in its home.</summary>
     private const string Home = "/tmp";
 
+    private const string PlanArguments = "TF_CLI_ARGS_plan";
+
     public bool CanHandle(StepExecution step) => PlannedCloud.From(step.Planned?.Target) is not null;
 
     public Task<StepExecutionResult> PreviewAsync(CommandInvocation invocation, CancellationToken cancellationToken) => throw CreateUnsupported();
@@ -85,6 +87,10 @@ internal sealed class CloudCommandHandler(StepCommandRunner commands, NetworkTar
     {
         var exact = step.Network.RemoveAll(EndpointPattern.IsPattern);
         var environment = step.Environment.SetItems(ListProviderDefaults(cloud)).SetItems(cloud.Variables).SetItem("HOME", Home);
+
+        // The read login cannot lock a Terraform state.
+        if (step.Planned!.Login == TargetLogins.Read)
+            environment = environment.SetItem(PlanArguments, $"-lock=false {environment.GetValueOrDefault(PlanArguments)}".TrimEnd());
         if (cloud.Patterns.Any())
         {
             var direct = PatternProxy.FormatDirectHosts(ListEndpoints(step, cloud));

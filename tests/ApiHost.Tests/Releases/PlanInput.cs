@@ -27,10 +27,14 @@ internal sealed record PlanInput(string Preset, string Caller, string Target, st
             yield return new("strict", "api", target, line);
         }
 
+        var copiedSample = Path.Combine(WorkingCopy.Root, "tests/System/Clouds/copied-terraform-runbook.yaml");
         foreach (var path in Directory.GetFiles(Path.Combine(WorkingCopy.Root, "runbooks")).Order(StringComparer.Ordinal))
         {
-            yield return new("team", "runbook", Path.GetFileName(path), File.ReadAllText(path));
-            yield return new("strict", "runbook", Path.GetFileName(path), File.ReadAllText(path));
+            // The latest release cannot plan today's Terraform sample, and teams still have copies of its own.
+            var name = Path.GetFileName(path);
+            var text = File.ReadAllText(name == "rb-terraform-apply.yaml" ? copiedSample : path);
+            yield return new("team", "runbook", name, text);
+            yield return new("strict", "runbook", name, text);
         }
     }
 

@@ -33,7 +33,8 @@ public sealed class CloudInstallationFixture : IAsyncLifetime
 
         var servers = Task.WhenAll(Minio.StartMinioAsync(), Moto.StartMotoAsync());
         var folder = Directory.CreateTempSubdirectory("cavra-").FullName;
-        var policy = TeamPolicyText.Narrow("preset: team\nsettings: {runbook_failures: as_written, standing_approvals: offer}\n");
+        var policy = TeamPolicyText.Narrow(
+            "preset: team\nsettings: {runbook_failures: as_written, standing_approvals: offer, read_grants: offer, read_grant_scope: ticket}\n");
         Webhook = await NotificationProviderStandIn.StartAsync();
         await File.WriteAllTextAsync(Path.Combine(folder, "policy.yaml"), policy);
         await File.WriteAllTextAsync(Path.Combine(folder, "read.key"), CloudServer.ReadKey);

@@ -98,7 +98,7 @@ public sealed class WrappedCloudTests(CloudInstallationFixture fixture) : IAsync
             ("aws s3 cp site/.env s3://b", "--include"), ($"aws s3 ls --endpoint-url http://localhost:{new Uri(fixture.Minio.Url).Port}", "exactly one"),
             ("AWS_PROFILE=other aws s3 ls", "'other'"), ("aws s3 cp <(echo) s3://b/x", "regular file"), ("aws s3 sync links s3://b", "symbolic link"),
             ("aws s3 sync site s3://b --exclude $PWD/site/.env", "relative"), ("aws configure set region eu-west-1", "local settings"),
-            ("tofu apply", "--folder"),
+            ("tofu apply", "remote backend"),
         ];
         calls = NightlyRun.IsActive ? calls : calls[..5];
         await _program.RunUnwrappedAsync("mkdir site links; echo TOKEN=x >site/.env; ln -s ../site links/site");

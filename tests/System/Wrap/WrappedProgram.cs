@@ -39,6 +39,9 @@ internal sealed class WrappedProgram(RunningInstallation installation, WrapFixtu
     /// <summary>Variables that the wrapper starts with.</summary>
     internal Dictionary<string, string> Variables { get; } = [];
 
+    /// <summary>Whether approvers also grant the reads that a request asks for.</summary>
+    internal bool GrantsReads { get; init; }
+
     internal List<JsonNode> Requests { get; } = [];
 
     public void Dispose() => Directory.Delete(Folder, recursive: true);
@@ -145,7 +148,10 @@ internal sealed class WrappedProgram(RunningInstallation installation, WrapFixtu
             return;
 
         Requests.Add(request);
-        var vote = new { step_number = request["step_numbers"]![0]!.GetValue<int>(), approved = !File.Exists(Path.Combine(Folder, "reject")), notes = "a test" };
+        var isApproved = !File.Exists(Path.Combine(Folder, "reject"));
+        var vote = new JsonObject { ["step_number"] = request["step_numbers"]![0]!.GetValue<int>(), ["approved"] = isApproved, ["notes"] = "a test" };
+        if (GrantsReads && request["grant_scope"] is not null)
+            vote["grant_seconds"] = 3600;
         foreach (var voter in request["quorum"]!.ToString().StartsWith('2') ? ["approver", "approver2"] : (string[])["approver"])
         {
             // The script may withdraw the request at any moment.

@@ -27,6 +27,9 @@ internal sealed class CallOutputView(CallContext context, long run, string ticke
     /// <inheritdoc cref="WrappedCall.TranslateOutput"/>
     internal Func<string, string>? Translate { get; init; }
 
+    /// <summary>Whether the steps before an approval only prepare the call's command.</summary>
+    internal bool PlansFirst { get; init; }
+
     internal bool IsRolledBack { get; private set; }
 
     internal bool HasStarted { get; private set; }
@@ -69,6 +72,7 @@ internal sealed class CallOutputView(CallContext context, long run, string ticke
                 PreviewTail = KeepEnd(PreviewTail + payload.Data, 2000);
                 break;
             case "approval.requested":
+                HasStarted &= !PlansFirst;
                 foreach (var rule in payload.Rules.Where(rule => rule.Id == "undo.quotes"))
                     PrintStatus(rule.Reason);
                 PrintStatus($"waiting for approval of run {run} (ticket {ticket}): {context.FormatLink(run)}");

@@ -29,8 +29,12 @@ internal sealed class CallRunner(CallContext context, WrappedCall call, CallAnce
     {
         var (session, record) = await StartOrJoinAsync();
         var run = new WatchedSession(session, 0);
-        var isTransfer = call.Effect != CallEffect.Unknown || call.Result is not null;
-        await using var view = new CallOutputView(context, run.Id, call.Ticket, isTransfer) { Translate = call.TranslateOutput };
+        var isTransfer = !call.RunsModule && (call.Effect != CallEffect.Unknown || call.Result is not null);
+        await using var view = new CallOutputView(context, run.Id, call.Ticket, isTransfer)
+        {
+            Translate = call.TranslateOutput,
+            PlansFirst = call.RunsModule,
+        };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.Api.CancellationToken);
         var monitor = MonitorAsync(record, stop);
         try
@@ -149,7 +153,7 @@ internal sealed class CallRunner(CallContext context, WrappedCall call, CallAnce
         var found = call.Result is null ? FindExitCode(run, view) : await call.Result.PrintAsync(session, run.State, view);
         if (found is not { } exitCode)
             throw await ExplainMissingResultAsync(record, run, view);
-        if (exitCode == 0 && call.FinishAsync is { } finish)
+        if ((exitCode == 0 || exitCode == call.OtherSuccessCode) && call.FinishAsync is { } finish)
             await finish(run.Id);
         if (HasLateInput())
         {
@@ -157,7 +161,7 @@ internal sealed class CallRunner(CallContext context, WrappedCall call, CallAnce
             throw CreateLateInputError(run, "has ended without it");
         }
 
-        if ((call.Result?.Damage ?? view.FindDamage()) is { } damage)
+        if (!call.ToleratesMasks && (call.Result?.Damage ?? view.FindDamage()) is { } damage)
         {
             Settle(record);
             var advice = context.Settings.IsAgent && view.IsMasked

@@ -27,6 +27,8 @@ internal sealed class DropInCall(CliContext console, string program, string[] ar
         {
             if (DropIns.Find(program).IsOffline(arguments))
                 throw RealPrograms.Execute(console, program, arguments);
+            if (DropIns.Find(program).RunLocally?.Invoke(console, arguments) is { } localExitCode)
+                return localExitCode;
             var settings = _folder.FindSettings()
                 ?? throw new CliFailureException($"nothing was sent, because `cavra wrap` has ended, or {WrapFolder.Variable} was not passed on.");
             var ancestry = new CallAncestry(settings);

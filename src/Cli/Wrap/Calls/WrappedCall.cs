@@ -10,6 +10,9 @@ internal enum CallEffect
     Unknown,
     Change,
     Download,
+
+    /// <summary>A read that the server cannot prove, and that gets only the read login.</summary>
+    Read,
 }
 
 /// <summary>A call of a drop-in, translated into a request.</summary>
@@ -21,6 +24,15 @@ internal sealed record WrappedCall(string Ticket, string Fingerprint, Func<Task<
 
     /// <summary>Completes a successful run on this machine.</summary>
     internal Func<long, Task>? FinishAsync { get; init; }
+
+    /// <summary>An exit code besides 0 after which <see cref="FinishAsync"/> runs.</summary>
+    internal int? OtherSuccessCode { get; init; }
+
+    /// <summary>Whether the run's output is that of Terraform, whose steps change nothing before their last approval.</summary>
+    internal bool RunsModule { get; init; }
+
+    /// <summary>Whether the output is for people, so that a masked or shortened one is still the call's result.</summary>
+    internal bool ToleratesMasks { get; init; }
 
     /// <summary>Adds to the request if it is sent as a change.</summary>
     internal Action<CommandRequest>? CompleteChange { get; init; }

@@ -27,7 +27,7 @@ internal static class CloudPrograms
 
     private static readonly string[] DirectoryCommands =
     [
-        "terraform", "terragrunt", "tofu", "aws cloudformation package", "gcloud app deploy", "gcloud builds submit", "gcloud functions deploy",
+        "terragrunt", "aws cloudformation package", "gcloud app deploy", "gcloud builds submit", "gcloud functions deploy",
     ];
 
     /// <summary>Lists the programs that get a drop-in because a cloud names them.</summary>
@@ -41,8 +41,6 @@ internal static class CloudPrograms
         (_, [] or ["--version" or "version" or "-version"] or ["help" or "completion", ..] or [.., "--help"]) => true,
         ("aws", [.., "help"]) => !words.Any(word => word.StartsWith('-') || word.Contains("://", StringComparison.Ordinal)),
         ("aws", ["configure", "get" or "list" or "list-profiles", ..]) => true,
-        ("terraform" or "tofu", ["fmt" or "validate" or "version", ..]) => true,
-        ("terraform" or "tofu", ["init", ..]) => words.Contains("-backend=false"),
         _ => false,
     };
 

@@ -17,6 +17,8 @@ internal sealed class CloudSelector(CallContext context, string program, CloudAr
     {
         ["aws"] = new(["--profile"], ["AWS_PROFILE", "AWS_DEFAULT_PROFILE"], ["AWS_ACCESS_KEY_ID"]),
         ["gcloud"] = new(["--configuration"], ["CLOUDSDK_ACTIVE_CONFIG_NAME"], ["CLOUDSDK_AUTH_CREDENTIAL_FILE_OVERRIDE", "CLOUDSDK_CORE_ACCOUNT"]),
+        ["terraform"] = new([], ["AWS_PROFILE"], ["AWS_ACCESS_KEY_ID"]),
+        ["tofu"] = new([], ["AWS_PROFILE"], ["AWS_ACCESS_KEY_ID"]),
         ["hcloud"] = new(["--context"], ["HCLOUD_CONTEXT"], ["HCLOUD_TOKEN"]),
         ["doctl"] = new(["--context"], ["DIGITALOCEAN_CONTEXT"], ["DIGITALOCEAN_ACCESS_TOKEN"]),
     };
@@ -37,7 +39,7 @@ internal sealed class CloudSelector(CallContext context, string program, CloudAr
         _matches = [.. candidates];
         _hasDefault = candidates.Exists(IsDefault);
         var profile = ApplyProfile();
-        var endpoint = program == "aws" ? ApplyEndpoint() : null;
+        var endpoint = program is "aws" or "terraform" or "tofu" ? ApplyEndpoint() : null;
         if (program == "gcloud" && (arguments.Find("--project") ?? context.Console.GetVariable(ProjectVariable)) is { } project)
             Prefer(cloud => cloud.Variables.GetValueOrDefault(ProjectVariable) == project);
         Prefer(IsDefault);

@@ -246,6 +246,9 @@ public sealed partial record PlannedStep
     /// <summary>Whether the step is neither a proven read nor an automatic preview.</summary>
     [JsonIgnore] public bool IsChange => !IsProvenReadOnly && !IsDryRun;
 
+    /// <summary>Whether the step has the write login of its target. No grant of reads covers it.</summary>
+    [JsonIgnore] public bool IsCloudChange => IsChange && WorkerTarget is not null && Login != Actors.Targets.TargetLogins.Read;
+
     /// <summary>The shell variables and working directory that the step shares with other steps. Null if it shares none.</summary>
     [Id(61), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedTerminal? Terminal { get; init; }

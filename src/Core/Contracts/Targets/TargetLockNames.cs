@@ -5,7 +5,8 @@ namespace Cavra.Actors.Targets;
 
 /// <summary>
 /// Names the locks of the targets in the inventory, as <c>KIND:NAME</c>. A kind can have scopes: <c>kube:CLUSTER</c> covers every
-/// <c>kube:CLUSTER/NAMESPACE</c>, and <c>cloud:NAME</c> every <c>cloud:NAME (SCOPE)</c>.
+/// <c>kube:CLUSTER/NAMESPACE</c>, and <c>cloud:NAME</c> every <c>cloud:NAME (SCOPE)</c>. That in turn covers every
+/// <c>cloud:NAME (SCOPE PART)</c>.
 /// </summary>
 public static class TargetLockNames
 {
@@ -53,6 +54,11 @@ public static class TargetLockNames
 
     private static string GetSeparator(string target) => target.StartsWith(CloudPrefix, StringComparison.Ordinal) ? CloudSeparator : "/";
 
-    private static bool Contains(string outer, string inner) => HasScopes(outer) && inner.StartsWith(outer, StringComparison.Ordinal)
-        && inner.AsSpan(outer.Length).StartsWith(GetSeparator(outer), StringComparison.Ordinal);
+    private static bool Contains(string outer, string inner)
+    {
+        if (!HasScopes(outer))
+            return false;
+        var isCloudScope = outer.StartsWith(CloudPrefix, StringComparison.Ordinal) && outer.EndsWith(')');
+        return inner.StartsWith(isCloudScope ? outer[..^1] + " " : outer + GetSeparator(outer), StringComparison.Ordinal);
+    }
 }

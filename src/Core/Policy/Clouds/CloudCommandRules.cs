@@ -5,6 +5,7 @@ using Cavra.Actors.CommandAnalysis.Spelling;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.Targets;
 using Cavra.Actors.Runbooks.Clouds;
+using Cavra.Actors.Runbooks.Clouds.Terraform;
 using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Policy.Clouds;
@@ -27,6 +28,8 @@ internal sealed class CloudCommandRules(PlannedCloud cloud) : ITargetCommandRule
             return null;
         if (!cloud.HasReadLogin && question.Login != TargetLogins.Check)
             return $"the cloud {cloud.Name} has no read credential";
+        if (question.RunsModule && facts.Commands.Any(command => TerraformCommand.IsProgram(command.Program)))
+            return "it runs a module's code with the read login";
         return question.HasFolder ? "it brings a folder" : CloudReadVerifier.FindObstacle(question.Command, facts, cloud.Programs);
     }
 

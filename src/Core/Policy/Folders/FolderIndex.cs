@@ -38,6 +38,9 @@ public sealed class FolderIndex
         _scripts.Where(file => file.IsShellScript).DistinctBy(file => file.Path, StringComparer.Ordinal)
             .ToDictionary(file => file.Path, file => file.ReadText(), StringComparer.Ordinal);
 
+    internal IEnumerable<string> ReadTexts(string directory, Func<string, bool> isWanted) => _byName.Select(files => files.Key).Where(isWanted)
+        .SelectMany(name => FindByPath(FolderContent.Normalize($"{directory}/{name}"))).Select(file => file.ReadText());
+
     /// <summary>Returns whether the path is a text file, or a directory with one.</summary>
     internal bool ContainsPath(string path) =>
         _byName.SelectMany(files => files).Any(file => (file.Path + "/").StartsWith(path + "/", StringComparison.Ordinal));

@@ -154,6 +154,9 @@ public sealed record CompileRequest : PlanningRequest
             .OfType<PolicyQuestion>()
             .Select(question => question.AnalyzeCommand(Policy));
 
+    internal override IEnumerable<string> ReadFolderTexts(string digest, string directory, Func<string, bool> isWanted) =>
+        Folders?.GetValueOrDefault(digest)?.ReadTexts(directory, isWanted) ?? [];
+
     internal override SentFolder? FindFolder(PlannedStep step) =>
         step.TypedFolder is null && StepFolder.FindArchive(step) is { } archive && Folders?.GetValueOrDefault(archive.Sha256) is { } index
             ? new(index.ListShellScripts(), index.ContainsPath)

@@ -87,6 +87,9 @@ public sealed record PolicyQuestion
 
     internal bool HasFolder => FolderDigest is not null;
 
+    /// <inheritdoc cref="StepConnector.RunsModule"/>
+    internal bool RunsModule { get; init; }
+
     /// <summary>The values of a script's <c>$1</c>, <c>$2</c> and so on, or null if they are unknown.</summary>
     internal string[]? Parameters { get; init; }
 
@@ -150,6 +153,7 @@ public sealed record PolicyQuestion
         TargetRules = TargetCommandRules.Find(step.Target),
         Login = step.Login,
         FolderDigest = StepFolder.FindArchive(step)?.Sha256,
+        RunsModule = StepConnectorRegistry.GetForStep(step).RunsModule,
         FolderScripts = step.TypedFolder?.Scripts ?? [],
         EnforcesReadOnly = step.EnforceReadOnly,
         IsDryRun = step.IsDryRun,

@@ -8,6 +8,7 @@ namespace Cavra.Actors.Runbooks.AdHoc;
 public static class PipedInputCommand
 {
     private const string Redirection = " <" + PipedInput.Path;
+    private const string Note = " < stdin";
     private const string GroupStart = "{\n";
     private const string GroupEnd = "\n}";
 
@@ -20,6 +21,15 @@ public static class PipedInputCommand
         return command with { Text = target + Redirection, Input = input };
     }
 
+    /// <summary>Returns the text that <see cref="AddInput"/> was given, for a simple command.</summary>
+    internal static string RemoveInput(StepCommand command)
+    {
+        var text = AdHocScript.HasHeader(command) ? command.Argv[0][AdHocScript.Header.Length..] : "";
+        return text.EndsWith(Redirection, StringComparison.Ordinal) ? text[..^Redirection.Length] : "";
+    }
+
+    internal static string RemoveNote(string title) => title.EndsWith(Note, StringComparison.Ordinal) ? title[..^Note.Length] : title;
+
     /// <summary>Returns the command as it was typed, with a short note about its input.</summary>
     internal static string FormatTitle(string text)
     {
@@ -27,7 +37,7 @@ public static class PipedInputCommand
             return text;
         var target = text[..^Redirection.Length];
         var isGroup = target.StartsWith(GroupStart, StringComparison.Ordinal) && target.EndsWith(GroupEnd, StringComparison.Ordinal);
-        return $"{(isGroup ? target[GroupStart.Length..^GroupEnd.Length] : target)} < stdin";
+        return $"{(isGroup ? target[GroupStart.Length..^GroupEnd.Length] : target)}{Note}";
     }
 
     /// <summary>A preview can calculate what such a command writes, which it cannot for a group.</summary>

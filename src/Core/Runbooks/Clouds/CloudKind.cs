@@ -1,4 +1,5 @@
 using Cavra.Actors.Clouds;
+using Cavra.Actors.Runbooks.Clouds.Terraform;
 using Cavra.Actors.Runbooks.Planning;
 using Cavra.Actors.Runbooks.Targets;
 using Cavra.Actors.Sessions;
@@ -13,7 +14,7 @@ internal sealed class CloudKind : WorkerTargetKind<InventoryCloud>
 
     public override string Name => InventoryCloud.KindName;
 
-    public override ImmutableArray<object> Rules { get; } = [new CloudStepPlanner(), new CloudLockPlanner()];
+    public override ImmutableArray<object> Rules { get; } = [new CloudStepPlanner(), new CloudLockPlanner(), new TerraformStepExpander()];
 
     public override TargetAccess DescribeAccess(PlannedStep step)
     {

@@ -246,6 +246,8 @@ internal static class StepFieldDefinitions
             step.Network = [];
         if (!isOnHosts && !reader.HasField("become"))
             step.Become = null;
+        if (!reader.HasField("timeout") && StepConnectorRegistry.FindByName(step.Connector)?.DefaultTimeout is { } timeout)
+            step.Timeout = timeout;
         KubeStepFields.RemoveInapplicableDefaults(step, reader);
         DatabaseStepFields.RemoveInapplicableDefaults(step, reader);
         return step;

@@ -35,7 +35,9 @@ public static class StepGrace
 
     internal static IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)
     {
-        if (step.Grace > TimeSpan.Zero && step is not { Ask: null, Cluster: null, Connector: StepConnectorRegistry.Default })
+        var runsOnWorker = step.Connector == StepConnectorRegistry.Default
+            || StepConnectorRegistry.FindByName(step.Connector) is { RunsModule: true };
+        if (step.Grace > TimeSpan.Zero && !(runsOnWorker && step is { Ask: null, Cluster: null }))
             yield return (Field, "'grace' applies only to a command that runs on the worker or on a cloud.");
     }
 

@@ -103,4 +103,7 @@ public abstract record PlanningRequest
 
     /// <summary>Returns what is known about the folder of the step, or null if it has none.</summary>
     internal abstract SentFolder? FindFolder(PlannedStep step);
+
+    /// <summary>Returns the text files with the wanted names in one directory of a stored folder.</summary>
+    internal abstract IEnumerable<string> ReadFolderTexts(string digest, string directory, Func<string, bool> isWanted);
 }

@@ -43,6 +43,12 @@ public abstract class StepConnector
     /// <summary>Whether the step can have a Kubernetes cluster.</summary>
     internal virtual bool SupportsCluster => false;
 
+    /// <summary>Whether the command runs a Terraform module on a cloud. A module is its author's code, and its plans are private.</summary>
+    public virtual bool RunsModule => false;
+
+    /// <summary>The timeout of a step that sets none, or null for the general default.</summary>
+    internal virtual TimeSpan? DefaultTimeout => null;
+
     /// <summary>Whether the command is SQL for a database in the inventory.</summary>
     internal virtual bool RequiresDatabase => false;
 

@@ -8,6 +8,7 @@ using Cavra.Actors.Runbooks.StepConnectors.Http;
 using Cavra.Actors.Runbooks.StepConnectors.Mcp;
 using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Runbooks.StepConnectors.Terraform;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
@@ -24,7 +25,7 @@ public static class StepConnectorRegistry
     public static ImmutableArray<StepConnector> All { get; } =
     [
         new CommandConnector(), new HostConnector(), new SshConnector(), new SqlConnector(), new HttpConnector(), new McpConnector(),
-        new AnsibleConnector(),
+        new AnsibleConnector(), new TerraformConnector(),
         new DatabaseConnector(),
     ];
 

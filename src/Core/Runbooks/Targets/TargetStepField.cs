@@ -48,7 +48,9 @@ internal static class TargetStepField
             return "Name a host with `hosts`.";
         if (TargetKindNames.HasOwnField(target.Kind))
             return $"Name a {target.Kind} with `{target.Kind}`.";
-        if (step is not { Hosts.IsEmpty: true, Cluster: null, Database: null, Ask: null, Connector: StepConnectorRegistry.Default })
+        var runsOnWorker = step.Connector == StepConnectorRegistry.Default
+            || StepConnectorRegistry.FindByName(step.Connector) is { RunsModule: true };
+        if (!runsOnWorker || step is not { Hosts.IsEmpty: true, Cluster: null, Database: null, Ask: null })
             return "A step with a target runs its command on the worker, so it cannot have hosts, a cluster, a database or another connector.";
         return null;
     }

@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Sessions.Loops;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Clouds.Terraform;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Sessions;
 
@@ -72,6 +73,7 @@ internal sealed class FailureHandler(SessionTurn turn)
             step = step with { OnFailure = OnFailure.Fail };
         var rollbackSteps = step.OnFailure == OnFailure.Rollback ? RollbackStepSelector.SelectStepsAfterFailure(session, number) : [];
         var detail = $"{session.Labels.MentionWithName(number)} failed{ItemFormatter.FormatFailedItems(session.Steps[number - 1])}"
+            + ExplainModuleFailure(step, session.Steps[number - 1])
             + RollbackSummaryFormatter.FormatSkippedRollbacks(session)
             + ReleaseRules.FormatKept(session, ReleaseRules.ListReached(session, number));
         if (!rollbackSteps.IsEmpty) return turn.Rollbacks.StartUnrequested(number, rollbackSteps, AfterRollback.Fail, reason);
@@ -79,6 +81,10 @@ internal sealed class FailureHandler(SessionTurn turn)
             return turn.Cleanups.StopRun(SessionState.Failed, reason, detail);
         return PauseUnlessUnattended(number, reason, detail);
     }
+
+    /// <summary>A Terraform plan's output is private, so only this tells a channel whether it has found drift or an error.</summary>
+    private static string ExplainModuleFailure(PlannedStep step, StepProgress progress) =>
+        TerraformSteps.RunsModule(step) && progress.Detail is { } detail ? $" ({detail})" : "";
 
     /// <summary>Pauses or ends the run if its requester decides about a failed health check, or if no rollback could help.</summary>
     private Continuation? StopAtFailedCheck(PlannedStep step, SessionReason reason)

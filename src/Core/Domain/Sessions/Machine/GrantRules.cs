@@ -83,6 +83,7 @@ internal static class GrantRules
     private static IEnumerable<Grant> ListUsableGrants(Session session, int step, DecisionContext context)
     {
         if (session.Plan.GrantScope is not { } needed || context is not { Grants: { } grants, Policy: { } policy }) return [];
+        if (session.Plan.Steps[step - 1].IsCloudChange) return [];
         return grants.Where(grant => grant.GetState(context.Now, policy.ReadGrantRevision) == GrantState.Active
             && grant.Scope.Covers(needed)
             && grant.Votes.All(vote => !vote.MustBeIndependent() || AnswerDependencyAnalyzer.DescribeConflict(session, vote.By, [step]) is null));

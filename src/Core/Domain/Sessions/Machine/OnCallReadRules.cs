@@ -1,6 +1,7 @@
 using Cavra.Actors.Grants;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Runbooks.Clouds.Terraform;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -18,6 +19,10 @@ internal static class OnCallReadRules
 
         // An AI agent's reads and unproven commands need an approver's explicit choice.
         if (session.Plan.GrantScope is not { Kind: GrantKind.Reads, Ticket: null or { IsExtension: false } } scope)
+            return null;
+
+        // A Terraform module can run any code.
+        if (session.Plan.Steps.Any(TerraformSteps.RunsModule))
             return null;
         if (scope.Holder != session.RequestedBy || scope.PolicyRevision != policy.ReadGrantRevision)
             return null;

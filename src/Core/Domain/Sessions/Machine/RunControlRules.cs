@@ -2,6 +2,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy.StepChecks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -37,7 +38,7 @@ internal static class RunControlRules
     /// <summary>Returns whether a step that is neither a proven read nor a preview is running, or may have had an effect.</summary>
     public static bool HasStartedChange(Session session) => session.Steps
         .Where(step => step.State == StepState.Running || step.MayHaveActed || session.RunningStep == step.Number)
-        .Any(step => session.Plan.Steps[step.Number - 1].IsChange);
+        .Any(step => session.Plan.Steps[step.Number - 1] is { IsChange: true, Login: not TargetLogins.Read });
 
     private static bool IsChecked(Session session, SessionCommand command)
     {

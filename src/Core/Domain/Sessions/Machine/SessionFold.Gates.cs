@@ -18,6 +18,9 @@ internal static partial class SessionFold
         if (LoopSchedule.FindLoop(session, e.StepNumbers[0]) is { } loop && loop.First == LoopSchedule.FindLoop(session, session.Cursor)?.First)
             session = session with { Cursor = e.StepNumbers[0] };
         if (e.GivesTargetsBack) session = session with { HoldsTargets = false, ActedOn = SessionTargetRules.GetChangedTargets(session) };
+
+        // The approval of a Terraform apply grants no further plans.
+        var reads = e.StepNumbers.Any(number => session.Plan.Steps[number - 1].IsCloudChange) ? null : session.Plan.GrantScope;
         var request = BuildApprovalRequest(session, e, e.Gate, e.Attempts) with
         {
             Rules = e.Rules.IsDefault ? [] : e.Rules,
@@ -25,8 +28,8 @@ internal static partial class SessionFold
             EscalatedFrom = e.EscalatedFrom,
             Worker = e.AssignedWorker,
             RetryReason = session.Steps[e.StepNumbers[0] - 1].RetryReason,
-            GrantScope = session.Plan.GrantScope is { Ticket.IsExtension: true } ? null : session.Plan.RequestedGrant ?? session.Plan.GrantScope,
-            GrantExtension = e.GrantExtension ?? session.Plan.GrantScope?.GetExtension(),
+            GrantScope = reads is { Ticket.IsExtension: true } ? null : session.Plan.RequestedGrant ?? reads,
+            GrantExtension = e.GrantExtension ?? reads?.GetExtension(),
         };
         return SetGateStepsState(AddApproval(session, new() { Request = request, State = ApprovalState.Pending }), e, StepState.AwaitingApproval);
     }

@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Notifications;
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Policy.StepChecks;
+using Cavra.Actors.Runbooks.Clouds.Terraform;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -46,7 +47,8 @@ internal static class SessionNotificationPayload
             if (open is not null) WriteQuestion(json, open, seq, sessionEvent.OccurredAt);
             else if (sessionEvent is SessionPaused paused) WritePause(json, session, paused, denial);
             else if (sessionEvent is SessionFailed { Reason: SessionReason.WindowMissed } missed) json.WriteString("detail", missed.Detail);
-            else if (sessionEvent is SessionFailed failed && denial is not null) WriteDetail(json, session, failed.Reason, failed.Detail, denial);
+            else if (sessionEvent is SessionFailed failed && (denial is not null || session.Plan.Steps.Any(TerraformSteps.RunsModule)))
+                WriteDetail(json, session, failed.Reason, failed.Detail, denial);
             if (sessionEvent is EndingEvent or SessionPaused { Reason: not null }) WriteStepOutcomes(json, session);
             if (GuardRules.DescribeRestoredAccess(session) is { } warning) json.WriteString("access_warning", warning);
             if (GetNextCommand(session, sessionEvent, open) is { } command) json.WriteString("next_command", command);

@@ -1,6 +1,7 @@
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Clouds.Terraform;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
@@ -24,7 +25,7 @@ public static class PlanApproverResolver
             directory = [.. directory.Where(subject => !suppliers.Exists(s => s.Person == (subject.Owner ?? subject.Name)))];
         var quorums = plan.Gates.Select(g => QuorumExpression.Parse(g.Quorum)).ToList();
         var unmetGates = plan.Gates.Select((gate, i) => (Gate: gate, Quorum: quorums[i]))
-            .Where(g => !g.Gate.Automatic && !QuorumEvaluator.IsSatisfiable(g.Quorum, directory, requester)).ToList();
+            .Where(g => IsNeededInAdvance(plan, g.Gate) && !QuorumEvaluator.IsSatisfiable(g.Quorum, directory, requester)).ToList();
         return new PlanReply
         {
             Plan = plan,
@@ -40,6 +41,13 @@ public static class PlanApproverResolver
             Warnings = compiled.Warnings,
             Estimates = compiled.Estimates,
         };
+    }
+
+    /// <summary>Most Terraform plans destroy nothing, and one that does has changed nothing when it asks for its second approver.</summary>
+    private static bool IsNeededInAdvance(SessionPlan plan, PlannedGate gate)
+    {
+        var first = plan.Steps.ElementAtOrDefault(gate.BeforeStep - 1);
+        return !gate.Automatic && !(first is { Destructive: true } && TerraformSteps.AppliesPlan(first));
     }
 
     private static Refusal CreateUnmetQuorumRefusal(

@@ -12,8 +12,10 @@ using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Policy.Kubernetes;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
+using Cavra.Actors.Policy.Targets;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Clouds.Terraform;
 using Cavra.Actors.Runbooks.Databases;
 using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
@@ -28,6 +30,7 @@ namespace Cavra.Actors.Policy.Plans.Admission;
 public sealed class ReadGrantPlanner(CompileRequest request)
 {
     private const string AccountRuleId = "privilege.account";
+    private const string ModuleAccount = "the read login with any Terraform module";
 
     /// <param name="ticket">The run's ticket, or null to offer a grant for no more than its own targets.</param>
     public SessionPlan Apply(SessionPlan plan, Actor requester, string? ticket = null)
@@ -39,6 +42,8 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         var inTicket = settings.ShouldOfferTicketGrants && ticket is not null ? new TicketReads(ticket, []) { IncludesAgents = isAgent } : null;
         if (requester.Source != SessionSource.Person && !(isAgent && inTicket is not null))
             return plan;
+        if (plan.Steps.All(TerraformSteps.RunsModule))
+            return OfferPlans(plan, requester, inTicket);
         if (!plan.Steps.All(step => step.IsProvenReadOnly))
             return inTicket is null || plan.PrivateTo is not null ? plan : OfferCommand(plan, requester, inTicket);
 
@@ -55,6 +60,17 @@ public sealed class ReadGrantPlanner(CompileRequest request)
     {
         plan = plan with { Digest = "", GrantScope = scope };
         return plan with { Digest = PlanJson.ComputeDigest(plan) };
+    }
+
+    /// <summary>Covers the steps that run a module with a cloud's read login. The apply that follows them always asks.</summary>
+    private SessionPlan OfferPlans(SessionPlan plan, Actor requester, TicketReads? ticket)
+    {
+        var reads = plan.Steps.Where(step => step.Login == TargetLogins.Read).ToList();
+        var gated = plan.Steps.Where(step => !step.IsCloudChange && step.Decision.Verdict != Verdict.Allow).ToList();
+        if (reads.Count == 0 || request.Mode is not null || !gated.TrueForAll(NeedsOnlyReadApproval))
+            return plan;
+        var targets = reads.Select(step => CreateTarget(request, step.WorkerTarget!.ToStepTarget(), ModuleAccount)).Distinct();
+        return WithScope(plan, CreateScope(plan, requester, [.. targets]) with { Ticket = ticket });
     }
 
     /// <summary>Lets an approver declare that one command only reads, if policy asks about it only because it is unknown.</summary>
@@ -111,7 +127,8 @@ public sealed class ReadGrantPlanner(CompileRequest request)
         && step.Decision.Rules.All(IsShippedReadRule);
 
     // A policy's own rule can have the ID of a shipped one.
-    private bool IsShippedReadRule(RuleHit hit) => IsReadRule(hit) && !request.Policy.Rules.Any(rule => rule.Id == hit.Id && !rule.IsFromPreset);
+    private bool IsShippedReadRule(RuleHit hit) => (IsReadRule(hit) || hit.Id == TargetCommandRules.ReadRuleId)
+        && !request.Policy.Rules.Any(rule => rule.Id == hit.Id && !rule.IsFromPreset);
 
     /// <summary>Returns no targets if no grant can cover the step.</summary>
     private List<GrantTarget> ListGrantableTargets(PlannedStep step)

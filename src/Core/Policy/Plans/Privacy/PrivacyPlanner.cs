@@ -9,6 +9,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Policy.Targets;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Clouds.Terraform;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
@@ -118,7 +119,7 @@ public static class PrivacyPlanner
 
         // Any answer of a cloud can contain secrets, apart from those of the listed reads.
         if (TargetCommandRules.Find(step.Target) is not null)
-            return !step.IsProvenReadOnly;
+            return !step.IsProvenReadOnly || TerraformSteps.RunsModule(step);
 
         // A host checks only a proven read's searches for credential files.
         return rules.Exists(rule => rule.CanPrintPrivateData() || (!step.IsProvenReadOnly && rule.SearchesFiles));

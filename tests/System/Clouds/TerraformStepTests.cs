@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Testing.Clouds;
 using Cavra.Actors.Testing.Documents;
@@ -6,7 +7,7 @@ namespace Cavra.Actors.SystemTests.Clouds;
 
 /// <summary>Runs the sample <c>rb-terraform-apply</c> in prod with the real OpenTofu, whose state is in MinIO.</summary>
 [Collection(CloudInstallationFixture.Name)]
-public sealed class TerraformSampleTests(CloudInstallationFixture fixture) : IAsyncDisposable
+public sealed class TerraformStepTests(CloudInstallationFixture fixture) : IAsyncDisposable
 {
     private static readonly string Samples = Path.Combine(GeneratedDocument.Root, "runbooks");
 
@@ -24,7 +25,9 @@ public sealed class TerraformSampleTests(CloudInstallationFixture fixture) : IAs
     {
         await fixture.Minio.CreateBucketAsync("tf-apply");
         var created = await PlanAsync("tf-apply", CreateModule("tf-apply"));
-        (await fixture.ReadRequestAsync(created)).ShouldMention("1 of approver ... terraform_data.release will be created");
+        (await fixture.ReadRequestAsync(created)).ShouldMention(
+            "1 of approver ... State: s3:tf-apply/sample.tfstate, workspace default ... saved with the runbook ... terraform_data.release will be created");
+        (await ReadAsViewerAsync(created)).ShouldNotContain("will be created");
         (await fixture.Minio.ListObjectsAsync("tf-apply")).ShouldBeEmpty();
         await fixture.ApproveAsync(created);
         (await ReadStateAsync("tf-apply")).ShouldContain("\"1.0\"");
@@ -37,6 +40,43 @@ public sealed class TerraformSampleTests(CloudInstallationFixture fixture) : IAs
             .ShouldMention("2 of approver ... REPLACE terraform_data.release ... terraform_data.added will be created");
         await fixture.ApproveAsync(replaced);
         (await ReadStateAsync("tf-apply")).ShouldContain("\"2.0\"");
+    }
+
+    [CloudFact]
+    public async Task Runbook_CopiedFromTheSampleOfAnEarlierRelease_StillApplies()
+    {
+        await fixture.Minio.CreateBucketAsync("tf-copy");
+        var copy = await File.ReadAllTextAsync(Path.Combine(GeneratedDocument.Root, "tests/System/Clouds/copied-terraform-runbook.yaml"));
+        var run = await StartAsync("tf-copy", CreateModule("tf-copy"), runbook: copy);
+
+        await fixture.ApproveAsync(run, "waiting_for_approval");
+        await fixture.ApproveAsync(run);
+
+        (await ReadStateAsync("tf-copy")).ShouldContain("\"1.0\"");
+    }
+
+    [CloudFact]
+    public async Task Schedule_WhosePlanIsNotEmpty_NotifiesWithoutThePlan()
+    {
+        const string Name = "tf-drift";
+        await fixture.Minio.CreateBucketAsync(Name);
+        await SaveAsync(Name, CreateModule(Name), (await ReadSampleAsync()).Replace("[tofu, apply,", "[tofu, plan,", StringComparison.Ordinal));
+        await fixture.RunAsync("schedule", "add", Name, "--runbook", $"rb-{Name}", "--env", "prod", "--every", "1d");
+        (await fixture.RunAsync("grant", "request", "--schedule", Name, "--for", "1d", "--ticket", Name)).ShouldMention("1 of approver");
+        _runs.Add(await FindRunAsync(Name));
+        await fixture.RunAsync("schedule", "run", Name);
+        var run = await FindRunAsync($"SCHEDULE-{Name}");
+
+        await fixture.ApproveAsync(run, "failed");
+
+        var sent = (await fixture.Webhook.WaitForRequestAsync(request => IsFailure(request.Body))).Body;
+        sent.ShouldContain("drift: the plan is not empty");
+        (sent + await ReadAsViewerAsync(run)).ShouldNotContain("will be created");
+        (await fixture.RunAsync("run", "logs", $"{run}")).ShouldContain("will be created");
+        (await fixture.Minio.ListObjectsAsync(Name)).ShouldBeEmpty();
+
+        static bool IsFailure(string body) =>
+            body.Contains("session.failed", StringComparison.Ordinal) && body.Contains($"SCHEDULE-{Name}", StringComparison.Ordinal);
     }
 
     [CloudFact]
@@ -129,6 +169,8 @@ public sealed class TerraformSampleTests(CloudInstallationFixture fixture) : IAs
         (await fixture.Moto.RunAwsAsync("sns", "list-topics")).ShouldContain(":orders");
     }
 
+    private static Task<string> ReadSampleAsync() => File.ReadAllTextAsync(Path.Combine(Samples, "rb-terraform-apply.yaml"));
+
     private static string CreateModule(string bucket) =>
         File.ReadAllText(Path.Combine(Samples, "terraform/main.tf")).Replace("cavra-sample-state", bucket, StringComparison.Ordinal);
 
@@ -144,12 +186,36 @@ public sealed class TerraformSampleTests(CloudInstallationFixture fixture) : IAs
     private Task<string> RunTofuAsync(string module, params string[] arguments) =>
         CloudTools.RunAsync(fixture.Minio.CreateCommand("tofu", [$"-chdir={module}", .. arguments]));
 
-    private async Task<long> StartAsync(string name, string module, string cloud = "aws-prod")
+    private async Task<long> FindRunAsync(string ticket)
     {
-        var sample = await File.ReadAllTextAsync(Path.Combine(Samples, "rb-terraform-apply.yaml"));
+        using var client = fixture.Installation.CreateClient();
+        return (long)(await client.GetFromJsonAsync<JsonNode>($"/api/v1/executions?ticket_id={ticket}"))!["items"]![0]!["session_id"]!;
+    }
+
+    private async Task<string> ReadAsViewerAsync(long run)
+    {
+        using var viewer = fixture.Installation.CreateClient("viewer");
+        var seen = "";
+        foreach (var part in (string[])["", "/steps", "/events", "/steps/1/output", "/steps/2/output"])
+        {
+            using var response = await viewer.GetAsync(new Uri($"/api/v1/executions/{run}{part}", UriKind.Relative));
+            seen += await response.Content.ReadAsStringAsync();
+        }
+
+        seen.ShouldContain("tofu");
+        return seen + (await fixture.TryRunAsync("approvals", $"{run}", "--as", "viewer")).Output;
+    }
+
+    private async Task SaveAsync(string name, string module, string runbook)
+    {
         var folder = fixture.CreateFolder(
-            ("runbook.yaml", sample.Replace("rb-terraform-apply", $"rb-{name}", StringComparison.Ordinal)), ("terraform/main.tf", module));
+            ("runbook.yaml", runbook.Replace("rb-terraform-apply", $"rb-{name}", StringComparison.Ordinal)), ("terraform/main.tf", module));
         await fixture.RunAsync("runbook", "apply", Path.Combine(folder, "runbook.yaml"), "--as", "admin");
+    }
+
+    private async Task<long> StartAsync(string name, string module, string cloud = "aws-prod", string? runbook = null)
+    {
+        await SaveAsync(name, module, runbook ?? await ReadSampleAsync());
         var ticket = $"TF-{Guid.NewGuid():N}";
         _runs.Add(await fixture.Client.StartSessionAsync(ticket, $"rb-{name}", "prod-standard", new JsonObject { ["cloud"] = cloud }, approveOnce: true));
         return _runs[^1];
