@@ -6,6 +6,7 @@ using Cavra.Actors.Policy.Folders;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Clouds.Terraform;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.Copying;
@@ -67,6 +68,8 @@ public sealed class CommandDocumentReader(FileCopyService copies, StepFileReader
     private async Task<CommandDocument> ReadInputAsync(
         SessionView run, StepView step, PipedInput input, DocumentUse use, CancellationToken cancellationToken)
     {
+        if (step.Connector == TerraformSteps.ConnectorName)
+            return new(step.StepNumber, "the requester's working copy", null, SecretNote);
         if (input.Size > PipedInput.MaxTextBytes)
             return new(step.StepNumber, InputName, null, UnreadableNote);
         if (await copies.FindUploadAsync(run.TenantId, run.RequestedBy, input.Id, input.Sha256, cancellationToken) is not { } content)

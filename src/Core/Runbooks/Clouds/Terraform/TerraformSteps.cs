@@ -7,7 +7,7 @@ namespace Cavra.Actors.Runbooks.Clouds.Terraform;
 /// <summary>Conventions that the planner and the connector share for steps that run a module.</summary>
 public static class TerraformSteps
 {
-    internal const string ConnectorName = "terraform";
+    public const string ConnectorName = "terraform";
 
     /// <summary>The output that decides which later step runs.</summary>
     internal const string ResultOutput = "result";
