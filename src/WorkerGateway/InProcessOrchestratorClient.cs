@@ -11,7 +11,6 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Kubernetes;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;

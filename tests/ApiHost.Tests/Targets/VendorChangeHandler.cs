@@ -79,7 +79,7 @@ internal sealed class VendorChangeHandler(StepCommandRunner commands) : IChangeH
         var flag = new Flag(invocation.Step) { Overwrites = true };
         foreach (var saved in invocation.Step.SavedObjects!.ForUndo(undo))
         {
-            var restorer = new StepRestorer<FlagChange>(saved, flag, invocation.WriteOutputAsync, invocation.EnsureLease);
+            var restorer = new StepRestorer<FlagChange>(saved, flag, text => invocation.WriteOutputAsync(text), invocation.EnsureLease);
             if (await restorer.RestoreAllAsync(null, cancellationToken) is { } problem)
                 return new() { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, Detail = problem };
         }

@@ -39,6 +39,7 @@ internal sealed record FeatureWorkspace(FeatureLab Lab, string Folder, int Size)
         var startInfo = new ProcessStartInfo("/usr/bin/env", hasKeys ? command : [.. Launcher, .. command])
         {
             WorkingDirectory = Folder,
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,

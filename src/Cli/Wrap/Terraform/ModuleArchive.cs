@@ -95,7 +95,7 @@ internal sealed class ModuleArchive(CallContext context, WorkingDirectory direct
             {
                 using var content = new MemoryStream(entry.Content);
                 var mode = Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-                mode |= entry.IsExecutable ? UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute : 0;
+                mode |= entry.IsExecutable ? UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute : UnixFileMode.None;
                 writer.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = content, Mode = mode });
             }
         }

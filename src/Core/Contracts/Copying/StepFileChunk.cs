@@ -1,8 +1,11 @@
+using System.Runtime.InteropServices;
+
 namespace Cavra.Actors.Sessions;
 
 /// <summary>Identifies a chunk of one of a step's files in a worker's request.</summary>
 /// <param name="FileIndex">The file's position in <see cref="PlannedStep.Files"/>.</param>
 /// <param name="Number">The chunk's number in the file, from 1.</param>
+[StructLayout(LayoutKind.Auto)]
 public readonly record struct StepFileChunk(int FileIndex, int Number)
 {
     /// <summary>The step's other stored chunks have numbers up to this one.</summary>

@@ -51,7 +51,7 @@ internal sealed class InputFileStore(DatabaseExecutor database, StoredFileCipher
     public Task<string[]> ListPartsAsync(TenantId tenant, string sha256, CancellationToken cancellationToken)
         => database.QueryAsSystemAsync(
             DatabaseExecutor.CreateCommand(SelectPartListSql, tenant.Value, sha256),
-            async (rows, token) => await rows.ReadAsync(token) ? rows.GetFieldValue<string[]>(0) : [], cancellationToken);
+            async (rows, token) => await rows.ReadAsync(token) ? await rows.GetFieldValueAsync<string[]>(0, token) : [], cancellationToken);
 
     public async Task<bool> TrySaveAsync(TenantId tenant, string sha256, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {

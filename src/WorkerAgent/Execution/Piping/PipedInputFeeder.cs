@@ -72,7 +72,9 @@ internal sealed class PipedInputFeeder : IDisposable
                 return;
             // Closing the pipe now would pass a part of the input for all of it.
             process.Kill();
+#pragma warning disable VSTHRD002 // This thread exists only to feed the process.
             Task.WaitAny(process.Completion);
+#pragma warning restore VSTHRD002
         }
         catch (Win32Exception)
         {

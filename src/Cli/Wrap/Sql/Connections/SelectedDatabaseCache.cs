@@ -15,7 +15,7 @@ internal sealed class SelectedDatabaseCache(CallContext context, DatabaseAddress
     internal InventoryDatabase? Find()
     {
         var file = new FileInfo(_path);
-        var age = context.Console.Time.GetUtcNow() - file.LastWriteTimeUtc;
+        var age = context.Console.Time.GetUtcNow().UtcDateTime - file.LastWriteTimeUtc;
         return file.Exists && age.Duration() < Lifetime ? InventoryDatabase.Parse(File.ReadAllText(_path)) : null;
     }
 
