@@ -47,9 +47,9 @@ public sealed class SampleRunbookFileTests
     [MemberData(nameof(SampleNames))]
     public void Compile_SampleInEachOfItsEnvironments_HasNoProblems(string name)
     {
-        // The prod-critical profile does not allow shell steps, Ansible or kubectl. Samples with such steps use prod-standard in prod.
+        // The prod-critical profile does not allow shell steps, Ansible, Terraform or kubectl. Samples with such steps use prod-standard in prod.
         var needsProdStandard = LoadSample(name).Runbook!.EnumerateAllSteps()
-            .Any(s => s.Step.Command.Shell || s.Step.Connector == "ansible" || s.Step.Cluster is not null);
+            .Any(s => s.Step.Command.Shell || s.Step.Connector is "ansible" or "terraform" || s.Step.Cluster is not null);
         var profiles = Enum.GetValues<EnvironmentProfile>().Where(p => !needsProdStandard || p != EnvironmentProfile.ProdCritical);
         foreach (var profile in profiles.Where(
             p => LoadSample(name).Runbook!.Environments.Contains(EnvironmentProfileCatalog.GetRules(p).Environment)))
@@ -66,7 +66,8 @@ public sealed class SampleRunbookFileTests
         var reasons = string.Join("; ", plan.Gates.SelectMany(g => g.Rules).Select(r => r.Reason));
         var steps = LoadSample(name).Runbook!.EnumerateAllSteps().Select(s => s.Step).ToList();
         steps.ShouldAllBe(s => s.ConfidenceScore == 0);
-        if (!steps.Exists(s => (!s.Hosts.IsEmpty || (s.Cluster ?? s.Database ?? s.Target) is not null) && (s.Rollback is not null || s.Irreversible)))
+        var targetSteps = steps.Where(s => !s.Hosts.IsEmpty || (s.Cluster ?? s.Database ?? s.Target) is not null);
+        if (!targetSteps.Any(s => s.Rollback is not null || s.Irreversible || s.Connector is "terraform"))
             manualGates.ShouldAllBe(g => g.StepNumbers.Any(n => plan.Steps[n - 1].Critical || plan.Steps[n - 1].Decision.TwoKey), reasons);
         plan.Steps.Where(s => s.Critical).ShouldAllBe(s => manualGates.Exists(g => g.StepNumbers.Contains(s.Number)));
         manualGates.Where(g => g.Quorum != "1 of approver").ShouldAllBe(g => g.StepNumbers.Any(n => plan.Steps[n - 1].Decision.TwoKey));
