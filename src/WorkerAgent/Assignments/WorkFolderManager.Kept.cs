@@ -27,7 +27,7 @@ internal sealed partial class WorkFolderManager
                 var retainedPath = GetRetainedFolderPath(assignment);
                 if (Directory.Exists(retainedPath))
                     DeleteRecursively(retainedPath);
-                Directory.Move(GetWorkFolderPath(assignment.AssignmentId), retainedPath);
+                MoveFolder(GetWorkFolderPath(assignment.AssignmentId), retainedPath);
                 TouchFolder(retainedPath);
                 PruneRetainedFolders();
             }
@@ -46,7 +46,7 @@ internal sealed partial class WorkFolderManager
         try
         {
             if (Directory.Exists(GetRetainedFolderPath(assignment)) && !Directory.Exists(GetWorkFolderPath(assignment.AssignmentId)))
-                Directory.Move(GetRetainedFolderPath(assignment), GetWorkFolderPath(assignment.AssignmentId));
+                MoveFolder(GetRetainedFolderPath(assignment), GetWorkFolderPath(assignment.AssignmentId));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -87,6 +87,12 @@ internal sealed partial class WorkFolderManager
         }
 
         return path;
+    }
+
+    private static void MoveFolder(string source, string destination)
+    {
+        Directory.Move(source, destination);
+        MemoryFolder.Move(source, destination);
     }
 
     // Updates the folder's modification time and returns it. The time comes from the file system, like the timestamps it is compared with,

@@ -9,6 +9,9 @@ namespace Cavra.Actors.WorkerAgent.Assignments;
 /// </summary>
 internal sealed partial class WorkFolderManager(string dataFolder, TimeProvider time)
 {
+    /// <summary>The work folder of isolated reads, inside the assignment's files folder.</summary>
+    internal const string EmptyWorkFolderName = "empty-work";
+
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     // Cannot collide with an assignment's folder: assignment IDs never start with a dot.
@@ -49,6 +52,7 @@ internal sealed partial class WorkFolderManager(string dataFolder, TimeProvider 
     {
         try
         {
+            MemoryFolder.Delete(Path.Combine(GetFilesFolderPath(assignment), EmptyWorkFolderName));
             foreach (var folder in new[] { GetWorkFolderPath(assignment), GetFilesFolderPath(assignment) }.Where(Directory.Exists))
                 DeleteRecursively(folder);
         }
@@ -58,9 +62,10 @@ internal sealed partial class WorkFolderManager(string dataFolder, TimeProvider 
         }
     }
 
-    /// <summary>Deletes a folder that a step has written to. Symbolic links are removed, not followed.</summary>
+    /// <summary>Deletes a folder that a step has written to, and its <see cref="MemoryFolder"/>. Symbolic links are removed, not followed.</summary>
     internal static void DeleteRecursively(string folder)
     {
+        MemoryFolder.Delete(folder);
         try
         {
             Directory.Delete(folder, recursive: true);

@@ -125,6 +125,6 @@ internal sealed class CloudCommandHandler(StepCommandRunner commands, NetworkTar
     private static StepExecution UseEmptyWorkFolder(StepExecution step)
     {
         WorkFolderManager.CreateFolder(step.FilesFolder!);
-        return step with { WorkFolder = Path.Combine(step.FilesFolder!, "empty-work"), Cwd = "/work" };
+        return step with { WorkFolder = Path.Combine(step.FilesFolder!, WorkFolderManager.EmptyWorkFolderName), Cwd = "/work" };
     }
 }

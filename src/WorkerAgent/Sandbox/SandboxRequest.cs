@@ -141,7 +141,7 @@ internal sealed record SandboxRequest
     /// <summary>The piped input that the sandbox keeps as a file in memory, or null.</summary>
     internal byte[]? PipedContent { get; init; }
 
-    /// <summary>A directory on the worker that only this process uses, mounted read-write.</summary>
+    /// <summary>A directory on the worker that only this process or its run uses, mounted read-write.</summary>
     internal SandboxBindMount? Scratch { get; init; }
 
     /// <summary>

@@ -79,6 +79,28 @@ public sealed class WrappedTerraformTests(CloudInstallationFixture fixture) : IA
     }
 
     [CloudFact]
+    public async Task SecretVariables_ReachNeitherTheOutputNorTheWorkersDisk()
+    {
+        await PrepareAsync();
+        _program.Variables["WORKER"] = fixture.Installation.Data.GetWorkerDirectory("local-1");
+
+        var result = await RunAsync("""
+            echo 'phrase = "planted-phrase-3318"' >more.auto.tfvars
+            echo 'variable "phrase" { sensitive = true }' >more.tf
+            echo 'output "both" { value = nonsensitive("shown ${var.word} ${var.phrase}") }' >>more.tf
+            tofu plan -var size=small | grep -c 'both.*shown'
+            touch $HOME/hold; tofu apply -var size=small >$HOME/applied & waiting
+            grep -rlE 'planted-(word|phrase)' $WORKER; find $WORKER/work -name plan; find $WORKER/work -name more.auto.tfvars -printf '%y\n'
+            rm $HOME/hold; wait; grep -c 'both.*shown' $HOME/applied | sed 's/[1-9]/yes/'
+            grep -rlE 'planted-(word|phrase)' $WORKER $HOME/applied
+            """);
+
+        result.Lines.Distinct().ShouldBe(["1", "l", "yes"]);
+        (string.Concat(_program.Requests) + result.Error).ShouldNotContain("planted-");
+        (await RunPlainAsync("tofu output -raw both")).ShouldStartWith("shown planted-word-1207 planted-phrase-3318");
+    }
+
+    [CloudFact]
     public async Task SavedPlan_IsAppliedAsPlanned_UnlessItIsStale()
     {
         await PrepareAsync();

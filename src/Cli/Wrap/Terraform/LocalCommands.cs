@@ -50,6 +50,10 @@ internal static class LocalCommands
         if (command.IsSet("-migrate-state") || command.IsSet("-force-copy"))
             throw new CliFailureException("moving a state needs a key for both backends, so nothing was changed. Run it outside the wrapper.");
 
+        // Even with -backend=false, init logs in to a backend that it has used before.
+        if (command.IsSet("-upgrade") && directory.HasSavedBackend && !command.IsSet("-reconfigure"))
+            throw new CliFailureException("-upgrade would log in to this directory's backend. Add -reconfigure, and repeat any -backend-config.");
+
         var settings = command.Options.Where(option => TerraformCommand.GetName(option) == TerraformOptions.BackendConfig);
         directory.SaveBackendOptions([.. settings.Select(TerraformCommand.GetValue)], forgetsEarlier: command.IsSet("-reconfigure"));
         if (RealPrograms.Find(console, command.Program) is null)
@@ -58,9 +62,8 @@ internal static class LocalCommands
             return ExitCodes.Ok;
         }
 
-        // Even with -backend=false, init logs in to a backend that it has used before.
         var local = directory.HasSavedBackend
-            ? command with { Verb = "get", Options = command.IsSet("-upgrade") ? ["-update"] : [] }
+            ? command with { Verb = "get", Options = [] }
             : command.Without(TerraformOptions.BackendConfig, "-backend", "-reconfigure").With("-backend=false");
         Environment.SetEnvironmentVariable("TF_CLI_ARGS", null);
         Environment.SetEnvironmentVariable("TF_CLI_ARGS_init", null);

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.Cli.Runs.AdHoc.Folders;
 using Cavra.Actors.Cli.Wrap.Calls;
 using Cavra.Actors.Cli.Wrap.Files;
+using Cavra.Actors.Policy.SensitiveReads;
 using Cavra.Actors.Runbooks.Clouds.Terraform;
 
 namespace Cavra.Actors.Cli.Wrap.Terraform;
@@ -14,6 +15,7 @@ internal sealed class ModuleArchive(CallContext context, WorkingDirectory direct
 {
     private const int MaxBytes = 256 << 20;
     private const int MaxShownPaths = 12;
+    private const string SealedPrefix = "sealed/";
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>These choose a place or decrypt the state. The worker's script accepts the same names.</summary>
@@ -26,6 +28,11 @@ internal sealed class ModuleArchive(CallContext context, WorkingDirectory direct
     /// <summary>Maps each path that the worker expects to the local file with its content.</summary>
     private readonly Dictionary<string, string> _files = new(StringComparer.Ordinal);
 
+    /// <summary>The local files that the worker keeps in memory, like credential files.</summary>
+    private readonly HashSet<string> _sealedFiles = new(StringComparer.Ordinal);
+
+    private readonly CredentialFileDetector _credentials = new([]);
+    private readonly SecretVariableFinder _secrets = new(directory.Texts);
     private readonly List<string> _variables = [];
     private ModuleFileSelector? _selection;
     private long _size;
@@ -70,6 +77,10 @@ internal sealed class ModuleArchive(CallContext context, WorkingDirectory direct
         Add($"files/{Path.GetRelativePath(top, start)}/.cavra/start", "");
         foreach (var (path, source) in _files)
             AddContent($"files/{Path.GetRelativePath(top, path)}", source);
+
+        Add(TerraformSteps.SecretsEntry, string.Join('\n', _secrets.Values));
+        if (_entries[TerraformSteps.SecretsEntry].Content.Length > TerraformSteps.MaxSecretsBytes)
+            throw new CliFailureException($"the secret variables exceed {TerraformSteps.MaxSecretsBytes >> 20} MiB, so nothing was sent.");
     }
 
     internal byte[] ComputeHash()
@@ -91,12 +102,15 @@ internal sealed class ModuleArchive(CallContext context, WorkingDirectory direct
         using (var compressed = new GZipStream(archive, CompressionLevel.Fastest, leaveOpen: true))
         using (var writer = new TarWriter(compressed, TarEntryFormat.Pax))
         {
-            foreach (var (name, entry) in _entries.Append(new("sealed/salt", (RandomNumberGenerator.GetBytes(32), false))))
+            var ordered = _entries.OrderBy(entry => entry.Key != TerraformSteps.SecretsEntry);
+            foreach (var (name, entry) in ordered.Append(new("sealed/salt", (RandomNumberGenerator.GetBytes(32), false))))
             {
                 using var content = new MemoryStream(entry.Content);
                 var mode = Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
                 mode |= entry.IsExecutable ? UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute : UnixFileMode.None;
                 writer.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = content, Mode = mode });
+                if (name.StartsWith(SealedPrefix + "files/", StringComparison.Ordinal))
+                    writer.WriteEntry(new PaxTarEntry(TarEntryType.SymbolicLink, name[SealedPrefix.Length..]) { LinkName = name });
             }
         }
 
@@ -130,6 +144,7 @@ internal sealed class ModuleArchive(CallContext context, WorkingDirectory direct
                 throw new CliFailureException($"a worker cannot set the variable {name}, so nothing was sent. Pass its value with -var.");
             var value = Environment.GetEnvironmentVariable(name)!;
             Add($"sealed/env/{name}", value);
+            _secrets.AddValue(name.StartsWith("TF_VAR_", StringComparison.Ordinal) ? name["TF_VAR_".Length..] : name, value);
             _scanner.AddPath(value, directory.Root);
             _variables.Add(name);
         }
@@ -145,6 +160,7 @@ internal sealed class ModuleArchive(CallContext context, WorkingDirectory direct
         if (assignment.Split('=', 2) is not [var name, var value])
             throw new ProgramFailureException("-var takes NAME=VALUE");
         Add(FormattableString.Invariant($"sealed/var/{position}"), value);
+        _secrets.AddValue(name, value);
         _scanner.AddPath(value, directory.Root);
         _variables.Add(name);
         return name;
@@ -153,7 +169,9 @@ internal sealed class ModuleArchive(CallContext context, WorkingDirectory direct
     private string AddVariableFile(string path)
     {
         var argument = AddFile(path);
-        _scanner.AddPaths(File.ReadAllText(directory.GetFullPath(path)), directory.Root);
+        var text = File.ReadAllText(directory.GetFullPath(path));
+        _scanner.AddPaths(text, directory.Root);
+        _secrets.AddFile(text);
         _variables.Add(path);
         return argument;
     }
@@ -169,6 +187,7 @@ internal sealed class ModuleArchive(CallContext context, WorkingDirectory direct
 
         var argument = Path.IsPathRooted(path) ? FormattableString.Invariant($".cavra/{_files.Count}/{Path.GetFileName(path)}") : path;
         _files[directory.GetFullPath(argument)] = source;
+        _sealedFiles.Add(source);
         return argument;
     }
 
@@ -184,6 +203,8 @@ internal sealed class ModuleArchive(CallContext context, WorkingDirectory direct
             var name = Path.GetRelativePath(directory.DataDirectory, file);
             if (!name.Split('/').Contains(".git"))
                 _files[Path.Join(directory.Root, ".terraform", name)] = file;
+            if (!name.StartsWith("modules/", StringComparison.Ordinal))
+                _sealedFiles.Add(file);
         }
     }
 
@@ -198,7 +219,11 @@ internal sealed class ModuleArchive(CallContext context, WorkingDirectory direct
 
         // A named pipe looks like an empty file, and would block.
         var content = file.Length == 0 ? [] : File.ReadAllBytes(source);
+        var isExecutable = !OperatingSystem.IsWindows() && file.UnixFileMode.HasFlag(UnixFileMode.UserExecute);
+
+        // A worker's folder in memory may forbid running programs.
+        var isCredential = !isExecutable && _credentials.IsCredentialFile("/folder/" + Path.GetFileName(source));
         if (!SavedPlan.IsSavedPlan(content))
-            _entries[name] = (content, !OperatingSystem.IsWindows() && file.UnixFileMode.HasFlag(UnixFileMode.UserExecute));
+            _entries[isCredential || _sealedFiles.Contains(source) ? SealedPrefix + name : name] = (content, isExecutable);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class WorkingDirectory(CliContext console, TerraformCommand comm
 
     private string BackendOptionsDirectory => Path.Join(DataDirectory, BackendOptionsName);
 
-    private List<string> Texts => field ??= Directory.Exists(Root)
+    internal List<string> Texts => field ??= Directory.Exists(Root)
         ? [.. Directory.EnumerateFiles(Root).Where(TerraformBackend.IsConfigurationFile).Select(File.ReadAllText)]
         : throw new ProgramFailureException($"the directory {Root} does not exist");
 

@@ -8,6 +8,7 @@ using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution.Folders;
 using Cavra.Actors.WorkerAgent.Execution.Piping;
+using Cavra.Actors.WorkerAgent.Execution.Privacy;
 using Cavra.Actors.WorkerAgent.Hosts.Connections;
 using Cavra.Actors.WorkerAgent.Journal;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -61,6 +62,8 @@ internal sealed class CommandStarter(
             else
             {
                 request = await AddFolderMountAsync(request, launch, step, scratch, cancellationToken);
+                if (connector is { RunsModule: true })
+                    request = request with { Scratch = await ModuleMemory.PrepareAsync(step, launcher.User?.Id, cancellationToken) };
                 process = await launcher.StartSandboxAsync(input.AddTo(request, step), cancellationToken);
                 input.Start(process);
             }

@@ -1,3 +1,5 @@
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.Clouds.Terraform;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Hosts.Commands;
@@ -62,7 +64,11 @@ internal sealed class ArtifactCollector(RemoteArtifactReader remote)
             if (requireNamedFiles
                 && uploader.Patterns.FirstOrDefault(name => !KeptFile.ContainsWildcard(name) && files.All(f => f.Name != name)) is { } missing)
                 problem ??= $"{missing} is listed under 'keep', but the step did not create it as a regular file";
-            return problem is null ? await uploader.UploadFilesAsync(files, step.Redactor, cancellationToken) : ([], problem);
+
+            // A state that the backend did not accept contains the module's secrets. It must not be lost, and only admins can download it.
+            var savesState = step.Planned is { } planned && TerraformSteps.RunsModule(planned);
+            using var withoutSecrets = savesState ? new Redactor(RedactionRules.BuiltIn) : null;
+            return problem is null ? await uploader.UploadFilesAsync(files, withoutSecrets ?? step.Redactor, cancellationToken) : ([], problem);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

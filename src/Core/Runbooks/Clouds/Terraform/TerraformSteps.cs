@@ -9,6 +9,14 @@ public static class TerraformSteps
 {
     public const string ConnectorName = "terraform";
 
+    /// <summary>The sandbox's path of the directory in memory that holds variables and plans.</summary>
+    public const string MemoryDirectory = "/run/cavra/memory";
+
+    /// <summary>The first entry of a drop-in's archive, which lists the values to mask, one per line.</summary>
+    public const string SecretsEntry = "sealed/secrets";
+
+    public const int MaxSecretsBytes = 1 << 20;
+
     /// <summary>The output that decides which later step runs.</summary>
     internal const string ResultOutput = "result";
 

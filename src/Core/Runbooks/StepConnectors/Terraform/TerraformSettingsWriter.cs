@@ -18,7 +18,8 @@ internal static class TerraformSettingsWriter
         var folder = StepFolder.FindArchive(step);
         (string Name, string? Value)[] values =
         [
-            ("program", command.Program), ("directory", command.Directory ?? "."), ("verb", command.Verb), ("work", shared),
+            ("program", command.Program), ("directory", command.Directory ?? "."), ("verb", command.Verb), ("shared", shared),
+            ("memory", TerraformSteps.MemoryDirectory),
             ("archive", folder?.Path ?? PipedInput.Path), ("folder", folder is null ? null : GetFolderName(folder)),
             ("origin", DescribeOrigin(step, folder)), ("workspace", command.Find(TerraformOptions.Workspace)),
             ("expected_location", command.Find(TerraformOptions.Location)), ("expected_digest", command.Find(TerraformOptions.ExpectedDigest)),

@@ -1,9 +1,13 @@
 #!/bin/sh
-# Runs one command of OpenTofu or Terraform in a step's sandbox. The steps of an apply share the directory $work.
+# Runs one command of OpenTofu or Terraform in a step's sandbox. The module is in $disk. Whatever can contain
+# a secret is in $work, which is in memory. The steps of an apply share both directories.
 # shellcheck disable=SC2154 # The settings define the variables and the with_* functions, which append arguments to a command.
 set -eu
 # shellcheck source=/dev/null
 . "${0%/*}/settings"
+
+disk=${shared:-$(mktemp -d /work/terraform.XXXXXX)}
+work="$memory/${disk##*/}"
 
 fail() {
   echo "$*" >&2
@@ -20,19 +24,20 @@ show_plan() { tool show "$@" "$work/plan"; }
 # Shows a command's output only if it fails.
 quietly() { "$@" >"$work/log" 2>&1 || fail "$(cat "$work/log")"; }
 
-# A drop-in's archive has the module under files/, and the caller's variables under sealed/.
+# A drop-in's archive has the module under files/, and the caller's variables under sealed/. Its variable files are links to those.
 unpack() {
-  target="$work${folder:+/files/$folder}"
+  target="$disk${folder:+/files/$folder}"
+  rm -rf "$work"
   mkdir -p "$target" "$work/sealed" /work/recovery
   # Piped input can be a pipe, in which tar detects no compression.
-  if [ -z "$folder" ]; then set -- -z; else set --; fi
+  if [ -z "$folder" ]; then set -- -z -P "--transform=s,^sealed/,$work/sealed/,"; else set --; fi
   quietly env -i PATH=/usr/bin:/bin tar -x -p -m -o "$@" -f "$archive" -C "$target"
   [ -z "$folder" ] || printf %s "$folder" >"$work/sealed/start"
 }
 
 enter() {
   start=$(cat "$work/sealed/start") || fail "The worker no longer has the plan. Start a new run."
-  cd "$work/files/$start" || exit 1
+  cd "$disk/files/$start" || exit 1
   [ -d "$directory" ] || fail "The step's files have no directory $directory."
   for file in "$work"/sealed/env/*; do
     case "${file##*/}" in
@@ -58,6 +63,9 @@ initialize() {
       *) set -- "$@" "-backend-config=.terraform/cavra-backend/${file##*/}" ;;
     esac
   done
+  # init records the backend's settings in this file.
+  mkdir -p "$directory/.terraform"
+  [ -e "$directory/.terraform/terraform.tfstate" ] || ln -sf "$work/backend" "$directory/.terraform/terraform.tfstate"
   quietly with_backend helper tool init "$@"
 
   # init has just verified the providers. Each later command would read them all again, which takes seconds.
@@ -152,7 +160,7 @@ prepare_apply() {
   {
     cat "$work/losses"
     echo "State: $location, workspace $workspace"
-    echo "Module: $(realpath --relative-to="$work/files" "$directory"), from $origin"
+    echo "Module: $(realpath --relative-to="$disk/files" "$directory"), from $origin"
     # A request shows only the start of a long plan.
     sed -n '/^Plan: /p' "$work/changes"
     ! grep -q '"provisioners":\[' "$work/json/plan.json" || echo "The module has provisioners. They can run commands that the plan does not show."
@@ -185,7 +193,7 @@ apply() {
 }
 
 command -v "$program" >/dev/null || fail "This worker lacks $program. Install it under /usr, which is all that steps see."
-case "$verb:${work:+shared}" in
+case "$verb:${shared:+shared}" in
   show:shared)
     [ -f "$work/plan" ] || fail "The worker no longer has the plan. Start a new run."
     cat "$work/review"
@@ -209,7 +217,6 @@ case "$verb:${work:+shared}" in
     if with_arguments tool workspace select 2>/dev/null; then report unchanged; else report missing; fi
     ;;
   *)
-    work=$(mktemp -d /work/terraform.XXXXXX)
     unpack
     enter
     case "$verb" in workspace*) initialize_for_workspaces ;; *) initialize ;; esac
