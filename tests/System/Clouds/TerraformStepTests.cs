@@ -102,7 +102,8 @@ public sealed class TerraformStepTests(CloudInstallationFixture fixture) : IAsyn
         await fixture.Minio.CreateBucketAsync("tf-changed");
         var run = await PlanAsync("tf-changed", CreateModule("tf-changed"));
         var everywhere = new EnumerationOptions { RecurseSubdirectories = true, IgnoreInaccessible = true };
-        var plan = Directory.EnumerateFiles(fixture.Installation.Data.Root, "plan", everywhere).MaxBy(File.GetLastWriteTimeUtc)!;
+        var record = Directory.EnumerateFiles(fixture.Installation.Data.Root, "*.memory", everywhere).MaxBy(File.GetLastWriteTimeUtc)!;
+        var plan = Directory.GetFiles($"/dev/shm/cavra-run-{await File.ReadAllTextAsync(record)}", "plan", everywhere).ShouldHaveSingleItem();
         await File.AppendAllTextAsync(plan, "\n");
 
         await fixture.Client.ApprovePendingRequestAsync(await fixture.Client.GetSessionAsync(run));
@@ -142,7 +143,11 @@ public sealed class TerraformStepTests(CloudInstallationFixture fixture) : IAsyn
     public async Task Apply_ThatCannotSaveItsState_KeepsARecoveryFileForAdmins()
     {
         await fixture.Minio.CreateBucketAsync("tf-lost");
-        var run = await PlanAsync("tf-lost", CreateModule("tf-lost") + CreateFollower("aws s3 rb --force s3://tf-lost"));
+
+        // The state gets a credential that the plan does not know yet.
+        var secret = $"{CloudServer.WriteSecret[..7]}${{trim(timestamp(), \"0123456789-:TZ\")}}{CloudServer.WriteSecret[7..]}";
+        var module = CreateModule("tf-lost").Replace("1.0", secret, StringComparison.Ordinal);
+        var run = await PlanAsync("tf-lost", module + CreateFollower("aws s3 rb --force s3://tf-lost"));
         var target = fixture.CreateFolder(("empty", ""));
 
         await fixture.ApproveAsync(run, "failed");
@@ -151,7 +156,7 @@ public sealed class TerraformStepTests(CloudInstallationFixture fixture) : IAsyn
         (await fixture.RunFailingAsync([.. download, "operator"])).ShouldContain("Only an admin");
         await fixture.RunAsync([.. download, "admin"]);
         var file = Directory.GetFiles(target, "errored.tfstate", SearchOption.AllDirectories).ShouldHaveSingleItem();
-        (await File.ReadAllTextAsync(file)).ShouldContain("\"release\"");
+        (await File.ReadAllTextAsync(file)).ShouldContain(CloudServer.WriteSecret);
     }
 
     [CloudFact]

@@ -90,7 +90,7 @@ public sealed class WrappedTerraformTests(CloudInstallationFixture fixture) : IA
             echo 'output "both" { value = nonsensitive("shown ${var.word} ${var.phrase}") }' >>more.tf
             tofu plan -var size=small | grep -c 'both.*shown'
             touch $HOME/hold; tofu apply -var size=small >$HOME/applied & waiting
-            grep -rlE 'planted-(word|phrase)' $WORKER; find $WORKER/work -name plan; find $WORKER/work -name more.auto.tfvars -printf '%y\n'
+            grep -rlE 'planted-(word|phrase)' $WORKER; find $WORKER -name plan; find $WORKER -name more.auto.tfvars -printf '%y\n'
             rm $HOME/hold; wait; grep -c 'both.*shown' $HOME/applied | sed 's/[1-9]/yes/'
             grep -rlE 'planted-(word|phrase)' $WORKER $HOME/applied
             """);
