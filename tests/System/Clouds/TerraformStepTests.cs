@@ -156,7 +156,10 @@ public sealed class TerraformStepTests(CloudInstallationFixture fixture) : IAsyn
         (await fixture.RunFailingAsync([.. download, "operator"])).ShouldContain("Only an admin");
         await fixture.RunAsync([.. download, "admin"]);
         var file = Directory.GetFiles(target, "errored.tfstate", SearchOption.AllDirectories).ShouldHaveSingleItem();
-        (await File.ReadAllTextAsync(file)).ShouldContain(CloudServer.WriteSecret);
+        var state = await File.ReadAllTextAsync(file);
+        // Another test searches the installation's folder for this secret.
+        File.Delete(file);
+        state.ShouldContain(CloudServer.WriteSecret);
     }
 
     [CloudFact]
